@@ -6,5 +6,7 @@ license-texts: [NOTICE-rocksdb.txt]
 without: [backends/xodus, distribution/packager]
 plugins: [target/plugin/rocks]
 defaults:
+  storage-log: rocks
   storage-state: rocks
-  storage-setting: [rocks.state.cache-bytes=256MiB]
+  storage-native-memory: 50
+  storage-setting: [rocks.state.memtable-bytes=16MiB]

@@ -6,7 +6,7 @@
   <groupId>com.example</groupId>
   <artifactId>quorate-rocks</artifactId>
   <version>1.0.0</version>
-  <name>RocksDB as a state store of Quorate</name>
+  <name>RocksDB as a storage backend of Quorate</name>
 
   <properties>
     <quorate.version>0.1.0-SNAPSHOT</quorate.version>
@@ -41,6 +41,11 @@
     <dependency>
       <groupId>io.quorate</groupId>
       <artifactId>quorate-spi-storage</artifactId>
+      <scope>provided</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.quorate</groupId>
+      <artifactId>quorate-spi-toolkit</artifactId>
       <scope>provided</scope>
     </dependency>
     <dependency>

@@ -1,6 +1,7 @@
-/** A state store plugin on RocksDB. */
+/** A storage plugin on RocksDB. */
 module com.example.rocks {
     requires io.quorate.spi.storage;
+    requires io.quorate.spi.toolkit;
     requires rocksdbjni;
 
     provides io.quorate.spi.storage.StorageProvider with

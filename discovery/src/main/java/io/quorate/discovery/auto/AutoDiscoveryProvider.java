@@ -49,6 +49,11 @@ public final class AutoDiscoveryProvider implements DiscoveryProvider {
     }
 
     @Override
+    public void checkSettings(Settings settings) {
+        Options.read(settings);
+    }
+
+    @Override
     public InitialCluster discover(DiscoveryEnv env) {
         throw new DiscoveryException(
                 "automatic membership is not available in an embedded server; use bin/etcd, or"
@@ -57,22 +62,34 @@ public final class AutoDiscoveryProvider implements DiscoveryProvider {
 
     @Override
     public Optional<MembershipSource> openMembershipSource(DiscoveryEnv env) {
-        Settings settings = env.settings();
-        String peerUrl = settings.getString("peer-url", "");
-        String file = settings.getString("file", "");
-        var replicas = new ReplicaPattern(settings.getString("replica-peer-url", ""), env.name());
-        Optional<DesiredState> fixed = DesiredState.read(settings);
-        settings.rejectUnknown();
-        if (fixed.isPresent() != file.isEmpty()) {
-            throw new IllegalArgumentException(
-                    "discovery auto: set either --discovery-setting auto.size=N, or auto.file=FILE"
-                            + " for a file with the line \"size=N\" that can change at any time");
-        }
-        Supplier<DesiredState> state =
-                fixed.isPresent() ? fixed::get : () -> DesiredState.load(Path.of(file));
+        Options options = Options.read(env.settings());
+        var replicas = new ReplicaPattern(options.replicaPeerUrl, env.name());
         return Optional.of(
-                peerUrl.contains(PatternSource.PLACEHOLDER)
-                        ? new PatternSource(peerUrl, env.name(), state, replicas)
-                        : new DnsSource(peerUrl, env.peerUrls(), state, replicas, resolver));
+                options.peerUrl.contains(PatternSource.PLACEHOLDER)
+                        ? new PatternSource(options.peerUrl, env.name(), options.state, replicas)
+                        : new DnsSource(
+                                options.peerUrl,
+                                env.peerUrls(),
+                                options.state,
+                                replicas,
+                                resolver));
+    }
+
+    private record Options(String peerUrl, String replicaPeerUrl, Supplier<DesiredState> state) {
+        static Options read(Settings settings) {
+            String peerUrl = settings.getString("peer-url", "");
+            String file = settings.getString("file", "");
+            String replicaPeerUrl = settings.getString("replica-peer-url", "");
+            Optional<DesiredState> fixed = DesiredState.read(settings);
+            settings.rejectUnknown();
+            if (fixed.isPresent() != file.isEmpty()) {
+                throw new IllegalArgumentException(
+                        "discovery auto: set either --discovery-setting auto.size=N, or auto.file=FILE"
+                                + " for a file with the line \"size=N\" that can change at any time");
+            }
+            Supplier<DesiredState> state =
+                    fixed.isPresent() ? fixed::get : () -> DesiredState.load(Path.of(file));
+            return new Options(peerUrl, replicaPeerUrl, state);
+        }
     }
 }

@@ -48,26 +48,23 @@ public final class DnsDiscoveryProvider implements DiscoveryProvider {
     }
 
     @Override
+    public void checkSettings(Settings settings) {
+        Options.read(settings);
+    }
+
+    @Override
     public InitialCluster discover(DiscoveryEnv env) {
-        Settings settings = env.settings();
-        String domain = settings.getString("srv", "");
-        String clusterName = settings.getString("srv-name", "");
-        String nameServer = settings.getString("name-server", "");
-        Duration retryTimeout =
-                settings.getDuration(
-                        "retry-timeout", DEFAULT_RETRY_TIMEOUT, Duration.ZERO, Duration.ofHours(1));
-        settings.rejectUnknown();
-        if (domain.isEmpty()) {
-            throw new DiscoveryException("no domain is configured; set --discovery-srv");
-        }
+        Options options = Options.read(env.settings());
         if (env.peerUrls().size() > 1) {
             throw new DiscoveryException(
                     "DNS discovery supports one peer URL per member, but this member advertises "
                             + String.join(",", env.peerUrls())
                             + "; set --initial-advertise-peer-urls to a single URL");
         }
-        SrvClusterLookup lookup = new SrvClusterLookup(resolver(nameServer), domain, clusterName);
-        return new DnsRetryLoop(clock, retryTimeout).retry(() -> lookup.resolve(env));
+        SrvClusterLookup lookup =
+                new SrvClusterLookup(
+                        resolver(options.nameServer), options.domain, options.clusterName);
+        return new DnsRetryLoop(clock, options.retryTimeout).retry(() -> lookup.resolve(env));
     }
 
     private static DnsResolver resolver(String nameServer) {
@@ -78,6 +75,26 @@ public final class DnsDiscoveryProvider implements DiscoveryProvider {
                     "invalid name-server \"%s\"; use dns://HOST or dns://HOST:PORT"
                             .formatted(nameServer),
                     e);
+        }
+    }
+
+    private record Options(
+            String domain, String clusterName, String nameServer, Duration retryTimeout) {
+        static Options read(Settings settings) {
+            String domain = settings.getString("srv", "");
+            String clusterName = settings.getString("srv-name", "");
+            String nameServer = settings.getString("name-server", "");
+            Duration retryTimeout =
+                    settings.getDuration(
+                            "retry-timeout",
+                            DEFAULT_RETRY_TIMEOUT,
+                            Duration.ZERO,
+                            Duration.ofHours(1));
+            settings.rejectUnknown();
+            if (domain.isEmpty()) {
+                throw new DiscoveryException("no domain is configured; set --discovery-srv");
+            }
+            return new Options(domain, clusterName, nameServer, retryTimeout);
         }
     }
 }

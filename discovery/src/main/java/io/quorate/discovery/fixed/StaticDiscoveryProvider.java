@@ -32,11 +32,13 @@ public final class StaticDiscoveryProvider implements DiscoveryProvider {
     }
 
     @Override
+    public void checkSettings(Settings settings) {
+        members(settings);
+    }
+
+    @Override
     public InitialCluster discover(DiscoveryEnv env) {
-        Settings settings = env.settings();
-        String members = settings.getString("initial-cluster", "");
-        settings.rejectUnknown();
-        InitialCluster cluster = InitialCluster.parse(members, env.token());
+        InitialCluster cluster = InitialCluster.parse(members(env.settings()), env.token());
         if (cluster.peerUrls().isEmpty()) {
             throw new DiscoveryException(
                     "the initial cluster is empty; list all members in --initial-cluster, such as "
@@ -45,5 +47,11 @@ public final class StaticDiscoveryProvider implements DiscoveryProvider {
                             + env.peerUrls().getFirst());
         }
         return cluster;
+    }
+
+    private static String members(Settings settings) {
+        String members = settings.getString("initial-cluster", "");
+        settings.rejectUnknown();
+        return members;
     }
 }

@@ -5,6 +5,8 @@ import io.quorate.spi.discovery.DiscoveryProvider;
 import io.quorate.spi.discovery.InitialCluster;
 import io.quorate.spi.plugin.Settings;
 
+import java.util.function.Supplier;
+
 /** Base class of plugins that run a {@link DiscoverySession}. Subclasses provide the registry. */
 abstract class RegistryDiscoveryProvider implements DiscoveryProvider {
     /**
@@ -13,7 +15,7 @@ abstract class RegistryDiscoveryProvider implements DiscoveryProvider {
      * @param registry where the members register
      * @param token the token of the new cluster
      */
-    record RegistryAndToken(DiscoveryRegistry registry, String token) {}
+    record RegistryAndToken(Supplier<DiscoveryRegistry> registry, String token) {}
 
     /**
      * Creates the registry client and the cluster token from the plugin's settings, without
@@ -22,9 +24,14 @@ abstract class RegistryDiscoveryProvider implements DiscoveryProvider {
     abstract RegistryAndToken createRegistryAndToken(Settings settings);
 
     @Override
+    public void checkSettings(Settings settings) {
+        createRegistryAndToken(settings);
+    }
+
+    @Override
     public final InitialCluster discover(DiscoveryEnv env) {
         RegistryAndToken registryAndToken = createRegistryAndToken(env.settings());
-        try (DiscoveryRegistry registry = registryAndToken.registry()) {
+        try (DiscoveryRegistry registry = registryAndToken.registry().get()) {
             return new DiscoverySession(registry, env, registryAndToken.token(), Thread::sleep)
                     .join();
         }

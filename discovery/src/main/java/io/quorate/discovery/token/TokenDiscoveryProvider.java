@@ -32,11 +32,10 @@ public final class TokenDiscoveryProvider extends RegistryDiscoveryProvider {
     RegistryAndToken createRegistryAndToken(Settings settings) {
         String token = settings.getString("token", "");
         ClientConfig config = clientConfig(settings);
-        settings.rejectUnknown();
         if (token.isEmpty()) {
             throw new DiscoveryException("no token is configured; set --discovery-token");
         }
-        return new RegistryAndToken(new V3DiscoveryRegistry(config, token), token);
+        return new RegistryAndToken(() -> new V3DiscoveryRegistry(config, token), token);
     }
 
     private static ClientConfig clientConfig(Settings settings) {
@@ -59,6 +58,7 @@ public final class TokenDiscoveryProvider extends RegistryDiscoveryProvider {
                         "keepalive-timeout", Duration.ofSeconds(6), Duration.ZERO, MAX_TIMEOUT);
         String user = settings.getSecret("user");
         String password = settings.getSecret("password");
+        settings.rejectUnknown();
         try {
             ClientConfig.Builder config =
                     ClientConfig.builder()

@@ -43,15 +43,20 @@ public final class UrlDiscoveryProvider extends RegistryDiscoveryProvider {
         String caFile = settings.getString("cacert", "");
         settings.rejectUnknown();
         HttpUrl directoryUrl = parseUrl(url, "--discovery");
-        Optional<MemberUrl> proxyUrl = Optional.empty();
-        if (!proxy.isEmpty()) {
-            String proxyWithScheme = proxy.contains("://") ? proxy : "http://" + proxy;
-            proxyUrl = Optional.of(parseUrl(proxyWithScheme, "--discovery-proxy").origin());
-        }
+        Optional<MemberUrl> proxyUrl =
+                Optional.of(proxy)
+                        .filter(text -> !text.isEmpty())
+                        .map(text -> text.contains("://") ? text : "http://" + text)
+                        .map(text -> parseUrl(text, "--discovery-proxy").origin());
         TlsLayer tls = directoryUrl.origin().isSecure() ? tlsLayer(caFile) : TlsLayer.DEFAULT;
-        var client = new HttpClient(tls, CONNECT_TIMEOUT, 1, proxyUrl);
         // The entire URL is the cluster token.
-        return new RegistryAndToken(new V2DiscoveryRegistry(client, url, LONG_POLL_TIMEOUT), url);
+        return new RegistryAndToken(
+                () ->
+                        new V2DiscoveryRegistry(
+                                new HttpClient(tls, CONNECT_TIMEOUT, 1, proxyUrl),
+                                url,
+                                LONG_POLL_TIMEOUT),
+                url);
     }
 
     private static HttpUrl parseUrl(String text, String flag) {

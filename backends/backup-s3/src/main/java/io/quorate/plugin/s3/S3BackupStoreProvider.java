@@ -9,6 +9,8 @@ import java.time.Duration;
 
 /** The backup store for {@code s3://BUCKET/PREFIX}. */
 public final class S3BackupStoreProvider implements BackupStoreProvider {
+    private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(30);
+
     @Override
     public String name() {
         return "s3";
@@ -30,8 +32,13 @@ public final class S3BackupStoreProvider implements BackupStoreProvider {
     }
 
     @Override
+    public void checkSettings(Settings settings) {
+        var _ = new S3ClientFactory(settings, DEFAULT_TIMEOUT);
+    }
+
+    @Override
     public BackupStore open(URI url, Settings settings) {
-        var location = new S3Location("backup", url, settings, Duration.ofSeconds(30));
+        var location = new S3Location("backup", url, settings, DEFAULT_TIMEOUT);
         return new S3BackupStore(location, BackupStore.MAX_LISTED_CHILDREN);
     }
 }

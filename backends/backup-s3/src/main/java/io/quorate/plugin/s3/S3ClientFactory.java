@@ -55,11 +55,12 @@ final class S3ClientFactory {
         region = optional(settings, "region");
         pathStyle = settings.getBoolean("path-style", endpoint.isPresent());
         credentialsFile = optional(settings, "credentials-file").map(Path::of);
-        trustManagers = optional(settings, "ca-file").map(S3ClientFactory::readCertificates);
+        Optional<String> caFile = optional(settings, "ca-file");
         timeout =
                 settings.getDuration(
                         "timeout", defaultTimeout, Duration.ofMillis(100), Duration.ofHours(1));
         settings.rejectUnknown();
+        trustManagers = caFile.map(S3ClientFactory::readCertificates);
         credentialsFile.ifPresent(S3ClientFactory::checkCredentials);
     }
 

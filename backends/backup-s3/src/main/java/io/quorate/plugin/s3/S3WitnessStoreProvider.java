@@ -9,6 +9,9 @@ import java.time.Duration;
 
 /** The witness store for {@code s3://BUCKET/PREFIX}. */
 public final class S3WitnessStoreProvider implements WitnessStoreProvider {
+    /** A failover waits for the store, so a silent connection is replaced after one second. */
+    private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(3);
+
     @Override
     public String name() {
         return "s3";
@@ -30,8 +33,12 @@ public final class S3WitnessStoreProvider implements WitnessStoreProvider {
     }
 
     @Override
+    public void checkSettings(Settings settings) {
+        var _ = new S3ClientFactory(settings, DEFAULT_TIMEOUT);
+    }
+
+    @Override
     public WitnessStore open(URI url, Settings settings) {
-        // A failover waits for the store, so a silent connection is replaced after one second.
-        return new S3WitnessStore(new S3Location("witness", url, settings, Duration.ofSeconds(3)));
+        return new S3WitnessStore(new S3Location("witness", url, settings, DEFAULT_TIMEOUT));
     }
 }

@@ -29,6 +29,11 @@ public final class EncryptionProvider implements StorageDecoratorProvider {
     }
 
     @Override
+    public void checkSettings(Settings settings) {
+        create(settings);
+    }
+
+    @Override
     public StorageDecorator create(Settings settings) {
         String keyFile = settings.getString("key-file", "");
         settings.rejectUnknown();

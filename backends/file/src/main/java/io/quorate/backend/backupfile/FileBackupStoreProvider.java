@@ -32,9 +32,13 @@ public final class FileBackupStoreProvider implements BackupStoreProvider {
     }
 
     @Override
+    public void checkSettings(Settings settings) {
+        minFreeBytes(settings);
+    }
+
+    @Override
     public BackupStore open(URI url, Settings settings) {
-        long minFreeBytes = settings.getByteSize("min-free-bytes", 1L << 30, 0, 1L << 50);
-        settings.rejectUnknown();
+        long minFreeBytes = minFreeBytes(settings);
         if (url.getRawAuthority() != null) {
             throw new IllegalArgumentException(
                     "the backup URL %s has a host or a relative path; write file:// followed by an absolute path, such as file:///var/backups/etcd"
@@ -43,5 +47,11 @@ public final class FileBackupStoreProvider implements BackupStoreProvider {
         // Unlike Path.of, File accepts the slash before a drive letter.
         Path root = new File(url.getPath()).toPath();
         return new FileBackupStore(root, minFreeBytes, InstantSource.system());
+    }
+
+    private static long minFreeBytes(Settings settings) {
+        long bytes = settings.getByteSize("min-free-bytes", 1L << 30, 0, 1L << 50);
+        settings.rejectUnknown();
+        return bytes;
     }
 }

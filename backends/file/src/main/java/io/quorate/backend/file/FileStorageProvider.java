@@ -1,7 +1,10 @@
 package io.quorate.backend.file;
 
 import io.quorate.backend.file.lsm.FileStateStore;
+import io.quorate.backend.file.lsm.LsmSettings;
 import io.quorate.backend.file.wal.FileRaftLog;
+import io.quorate.backend.file.wal.WalSettings;
+import io.quorate.spi.plugin.Settings;
 import io.quorate.spi.storage.RaftLog;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StorageEnv;
@@ -48,6 +51,15 @@ public final class FileStorageProvider implements StorageProvider {
     @Override
     public Capabilities capabilities() {
         return new Capabilities(MAX_KEY_BYTES, MAX_VALUE_BYTES, MAX_BATCH_BYTES, true, false);
+    }
+
+    @Override
+    public void checkSettings(Part part, Settings settings) {
+        // The defaults are those for ample memory.
+        switch (part) {
+            case LOG -> WalSettings.of(settings, Long.MAX_VALUE);
+            case STATE -> LsmSettings.of(settings, Long.MAX_VALUE);
+        }
     }
 
     @Override

@@ -31,6 +31,11 @@ public final class FileWitnessStoreProvider implements WitnessStoreProvider {
     }
 
     @Override
+    public void checkSettings(Settings settings) {
+        settings.rejectUnknown();
+    }
+
+    @Override
     public WitnessStore open(URI url, Settings settings) {
         settings.rejectUnknown();
         if (url.getRawAuthority() != null) {

@@ -1,5 +1,6 @@
 package io.quorate.backend.memory;
 
+import io.quorate.spi.plugin.Settings;
 import io.quorate.spi.storage.RaftLog;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StorageEnv;
@@ -42,6 +43,11 @@ public final class MemoryStorageProvider implements StorageProvider {
     }
 
     /** Returns a new, empty log. The directory is not accessed. */
+    @Override
+    public void checkSettings(Settings settings) {
+        settings.rejectUnknown();
+    }
+
     @Override
     public RaftLog openLog(StorageEnv env) {
         env.settings().rejectUnknown();

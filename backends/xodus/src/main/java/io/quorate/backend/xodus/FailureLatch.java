@@ -5,6 +5,7 @@ import io.quorate.spi.storage.StorageException;
 
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
 
 /**
  * Records the first permanent failure of a store. The store and all its environments share one
@@ -12,20 +13,27 @@ import java.util.concurrent.atomic.AtomicReference;
  */
 final class FailureLatch {
     private final StorageEnv env;
+    private final Consumer<StorageException> reporter;
     private final AtomicReference<StorageException> firstFailure = new AtomicReference<>();
 
     FailureLatch(StorageEnv env) {
-        this.env = env;
+        this(env, env::reportFailure);
     }
 
-    /** Returns the environment to which failures are reported. */
+    /** Creates a latch that passes the first failure to a reporter other than the environment. */
+    FailureLatch(StorageEnv env, Consumer<StorageException> reporter) {
+        this.env = env;
+        this.reporter = reporter;
+    }
+
+    /** Returns the store's environment. */
     StorageEnv env() {
         return env;
     }
 
     /** Records and reports a failure if it is the first. Returns the first failure. */
     StorageException markFailed(StorageException failure) {
-        if (firstFailure.compareAndSet(null, failure)) env.reportFailure(failure);
+        if (firstFailure.compareAndSet(null, failure)) reporter.accept(failure);
         return Objects.requireNonNull(firstFailure.get());
     }
 

@@ -1,8 +1,7 @@
 package io.quorate.backend.xodus;
 
-import io.quorate.spi.storage.IoThread;
-
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 
@@ -11,13 +10,13 @@ final class GcTimer {
     private GcTimer() {}
 
     /** Runs a task on a thread with a fixed delay between runs, until the thread is shut down. */
-    static void start(IoThread thread, Runnable task) {
+    static void start(Executor thread, Runnable task) {
         CompletableFuture.delayedExecutor(
                         XodusDatabase.GC_INTERVAL_MILLIS, TimeUnit.MILLISECONDS, Runnable::run)
                 .execute(() -> submit(thread, task));
     }
 
-    private static void submit(IoThread thread, Runnable task) {
+    private static void submit(Executor thread, Runnable task) {
         try {
             thread.execute(() -> {
                 start(thread, task);

@@ -6,7 +6,10 @@ import static io.quorate.backend.xodus.XodusDatabase.toByteIterable;
 import io.quorate.spi.storage.HardState;
 import io.quorate.spi.storage.LogEntry;
 import io.quorate.spi.storage.LogIdentity;
+import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.StorageException;
+import io.quorate.spi.toolkit.LogHeader;
+import io.quorate.spi.toolkit.LogStore;
 
 import org.jspecify.annotations.Nullable;
 
@@ -15,9 +18,8 @@ import quorate.shaded.jetbrains.exodus.env.Cursor;
 import quorate.shaded.jetbrains.exodus.env.Transaction;
 
 import java.nio.ByteBuffer;
-import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.List;
+import java.util.function.Predicate;
 
 /**
  * The mapping of a Raft log to Xodus records. Entries are keyed by index in the {@code data} store.
@@ -37,8 +39,38 @@ final class LogRecords {
         return toByteIterable(ByteBuffer.allocate(8).putLong(index).array());
     }
 
+    /**
+     * Makes a change to the records.
+     *
+     * @param stored the header of the previous change
+     * @param base the base of the records, which is lower than that header's if a reopen has undone
+     *     deletions that were not synced
+     */
+    static void apply(
+            XodusDatabase database,
+            Transaction transaction,
+            LogHeader stored,
+            LogPosition base,
+            LogStore.Change change) {
+        LogHeader header = change.header();
+        if (!header.base().equals(base)) {
+            put(database, transaction, BASE_KEY, header.base().index(), header.base().term());
+        }
+        deleteEntries(database, transaction, base.index() + 1, stored.base().index() + 1);
+        deleteEntries(database, transaction, change.deleteFrom(), change.deleteTo());
+        for (LogEntry entry : change.entries()) append(database, transaction, entry);
+        HardState state = header.hardState();
+        if (!state.equals(stored.hardState())) {
+            put(database, transaction, HARD_STATE_KEY, state.term(), state.vote(), state.commit());
+        }
+        LogIdentity identity = header.identity();
+        if (identity != null && !identity.equals(stored.identity())) {
+            put(database, transaction, IDENTITY_KEY, identity.clusterId(), identity.memberId());
+        }
+    }
+
     /** Adds an entry whose index is greater than those of all stored entries. */
-    static void append(XodusDatabase database, Transaction transaction, LogEntry entry) {
+    private static void append(XodusDatabase database, Transaction transaction, LogEntry entry) {
         byte[] record = new byte[HEADER_BYTES + entry.data().length];
         ByteBuffer.wrap(record).putLong(entry.term()).put((byte) entry.type());
         System.arraycopy(entry.data(), 0, record, HEADER_BYTES, entry.data().length);
@@ -47,11 +79,12 @@ final class LogRecords {
         database.dataStore().putRight(transaction, entryKey(entry.index()), storedValue);
     }
 
-    static void deleteEntries(
-            XodusDatabase database, Transaction transaction, long from, long toInclusive) {
+    private static void deleteEntries(
+            XodusDatabase database, Transaction transaction, long from, long toExclusive) {
+        if (from >= toExclusive) return;
         ChunkedValues values = database.chunkedValues();
         boolean hasChunks = values.hasChunks(transaction);
-        for (long index = from; index <= toInclusive; index++) {
+        for (long index = from; index < toExclusive; index++) {
             if (hasChunks) {
                 ByteIterable oldValue = database.dataStore().get(transaction, entryKey(index));
                 if (oldValue != null) values.deleteChunks(transaction, oldValue);
@@ -60,11 +93,24 @@ final class LogRecords {
         }
     }
 
-    static LogEntry read(XodusDatabase database, Transaction transaction, long index) {
-        ByteIterable storedValue = database.dataStore().get(transaction, entryKey(index));
-        if (storedValue == null) {
-            throw new StorageException.CorruptionException("entry " + index + " is missing", null);
+    /** Passes entries to a consumer as {@link LogStore#read} does. Returns true at the end. */
+    static boolean read(
+            XodusDatabase database,
+            Transaction transaction,
+            long from,
+            long toExclusive,
+            Predicate<LogEntry> consumer) {
+        for (long index = from; index < toExclusive; index++) {
+            LogEntry entry = read(database, transaction, index);
+            if (entry == null || !consumer.test(entry)) return false;
         }
+        return true;
+    }
+
+    private static @Nullable LogEntry read(
+            XodusDatabase database, Transaction transaction, long index) {
+        ByteIterable storedValue = database.dataStore().get(transaction, entryKey(index));
+        if (storedValue == null) return null;
         byte[] record = database.chunkedValues().decode(transaction, storedValue);
         ByteBuffer header = ByteBuffer.wrap(record);
         return new LogEntry(
@@ -72,18 +118,6 @@ final class LogRecords {
                 header.getLong(),
                 header.get() & 0xff,
                 Arrays.copyOfRange(record, HEADER_BYTES, record.length));
-    }
-
-    static void putBase(XodusDatabase database, Transaction transaction, long index, long term) {
-        put(database, transaction, BASE_KEY, index, term);
-    }
-
-    static void putHardState(XodusDatabase database, Transaction transaction, HardState state) {
-        put(database, transaction, HARD_STATE_KEY, state.term(), state.vote(), state.commit());
-    }
-
-    static void putIdentity(XodusDatabase database, Transaction transaction, LogIdentity identity) {
-        put(database, transaction, IDENTITY_KEY, identity.clusterId(), identity.memberId());
     }
 
     private static void put(
@@ -99,63 +133,34 @@ final class LogRecords {
         return value == null ? null : ByteBuffer.wrap(toByteArray(value));
     }
 
-    /** Loads the log's metadata, which requires a scan of all entries. */
-    static LogMetadata loadMetadata(XodusDatabase database, Transaction transaction) {
+    /** Loads the log's header, which requires a scan of all entries. */
+    static LogHeader loadHeader(XodusDatabase database, Transaction transaction) {
         ByteBuffer base = getMetaValue(database, transaction, BASE_KEY);
         ByteBuffer state = getMetaValue(database, transaction, HARD_STATE_KEY);
         ByteBuffer identity = getMetaValue(database, transaction, IDENTITY_KEY);
-        LogMetadata metadata =
-                new LogMetadata(
-                        base == null ? 0 : base.getLong(),
-                        base == null ? 0 : base.getLong(),
-                        base == null ? 0 : base.getLong(0),
-                        TermIndex.EMPTY,
-                        state == null
-                                ? HardState.EMPTY
-                                : new HardState(state.getLong(), state.getLong(), state.getLong()),
+        LogHeader header =
+                LogHeader.of(
                         identity == null
                                 ? null
-                                : new LogIdentity(identity.getLong(), identity.getLong()));
-        return scanTerms(database, transaction, metadata);
-    }
-
-    private static LogMetadata scanTerms(
-            XodusDatabase database, Transaction transaction, LogMetadata metadata) {
-        TermIndex terms = TermIndex.EMPTY;
-        long lastIndex = metadata.baseIndex();
+                                : new LogIdentity(identity.getLong(), identity.getLong()),
+                        base == null
+                                ? LogPosition.NONE
+                                : new LogPosition(base.getLong(), base.getLong()),
+                        state == null
+                                ? HardState.EMPTY
+                                : new HardState(state.getLong(), state.getLong(), state.getLong()));
         try (Cursor cursor = database.dataStore().openCursor(transaction)) {
             while (cursor.getNext()) {
                 long index = ByteBuffer.wrap(toByteArray(cursor.getKey())).getLong();
-                if (index != lastIndex + 1) {
+                if (index != header.lastIndex() + 1) {
                     throw new StorageException.CorruptionException(
-                            "entry " + index + " follows entry " + lastIndex, null);
+                            "entry " + index + " follows entry " + header.lastIndex(), null);
                 }
-                lastIndex = index;
                 byte[] prefix =
                         database.chunkedValues().readPrefix(transaction, cursor.getValue(), 8);
-                terms = terms.withTermFrom(index, ByteBuffer.wrap(prefix).getLong());
+                header = header.withLastEntry(ByteBuffer.wrap(prefix).getLong());
             }
         }
-        return new LogMetadata(
-                metadata.baseIndex(),
-                metadata.baseTerm(),
-                lastIndex,
-                terms,
-                metadata.hardState(),
-                metadata.identity());
-    }
-
-    /** Reads the entries in [from, to) up to {@code maxBytes} of payload, and at least one. */
-    static List<LogEntry> read(
-            XodusDatabase database, Transaction transaction, long from, long to, long maxBytes) {
-        List<LogEntry> entries = new ArrayList<>();
-        long totalBytes = 0;
-        for (long index = from; index < to; index++) {
-            LogEntry entry = read(database, transaction, index);
-            totalBytes += entry.data().length;
-            if (totalBytes > maxBytes && !entries.isEmpty()) break;
-            entries.add(entry);
-        }
-        return entries;
+        return header;
     }
 }

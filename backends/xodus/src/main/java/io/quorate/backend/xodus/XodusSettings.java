@@ -22,9 +22,8 @@ record XodusSettings(
         this(part, fileBytes, pageBytes, cacheBytes, false);
     }
 
-    /** The log is read sequentially, so its pages are larger. */
     static XodusSettings forLog(StorageEnv env) {
-        var parsed = parse(Part.LOG, env.settings(), env.memoryBudgetBytes(), 4 * MIB, 16 * KIB);
+        var parsed = parse(Part.LOG, env.settings(), env.memoryBudgetBytes());
         return new XodusSettings(
                 Part.LOG,
                 parsed.fileBytes,
@@ -34,7 +33,7 @@ record XodusSettings(
     }
 
     static XodusSettings forState(StorageEnv env) {
-        return parse(Part.STATE, env.settings(), env.memoryBudgetBytes(), 32 * MIB, 4 * KIB);
+        return parse(Part.STATE, env.settings(), env.memoryBudgetBytes());
     }
 
     /** Returns the capacity of the buffer for lazy commits. */
@@ -48,12 +47,10 @@ record XodusSettings(
      * the live records of a whole file in memory. Files below 2 MiB are only for tests, because a
      * store of ordinary size would run out of file descriptors.
      */
-    private static XodusSettings parse(
-            Part part,
-            Settings settings,
-            long budgetBytes,
-            long maxDefaultCacheBytes,
-            long defaultPageBytes) {
+    static XodusSettings parse(Part part, Settings settings, long budgetBytes) {
+        long maxDefaultCacheBytes = part == Part.LOG ? 4 * MIB : 32 * MIB;
+        // The log is read sequentially, so its pages are larger.
+        long defaultPageBytes = part == Part.LOG ? 16 * KIB : 4 * KIB;
         long defaultCacheBytes = Math.clamp(budgetBytes / 3, 64 * KIB, maxDefaultCacheBytes);
         long defaultFileBytes = Math.clamp(Long.highestOneBit(budgetBytes / 4), 2 * MIB, 16 * MIB);
         long minFileBytes = settings.getBoolean("unsafe-small-files", false) ? 64 * KIB : 2 * MIB;

@@ -130,7 +130,8 @@ final class XodusStateStore implements StateStore {
             opened = true;
             store.shrinkFilesToBudget();
             GcTimer.start(
-                    store.syncer, () -> store.failureLatch.runInBackground(store::reclaimSpace));
+                    store.syncer::execute,
+                    () -> store.failureLatch.runInBackground(store::reclaimSpace));
             return store;
         } finally {
             opener.shutdown();

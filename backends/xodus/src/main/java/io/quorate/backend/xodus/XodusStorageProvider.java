@@ -1,9 +1,11 @@
 package io.quorate.backend.xodus;
 
+import io.quorate.spi.plugin.Settings;
 import io.quorate.spi.storage.RaftLog;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StorageEnv;
 import io.quorate.spi.storage.StorageProvider;
+import io.quorate.spi.toolkit.BufferedRaftLog;
 import io.quorate.spi.toolkit.BufferedStateStore;
 
 import java.util.Set;
@@ -52,8 +54,15 @@ public final class XodusStorageProvider implements StorageProvider {
     }
 
     @Override
+    public void checkSettings(Part part, Settings settings) {
+        // The defaults are those for ample memory.
+        XodusSettings.parse(part, settings, Long.MAX_VALUE);
+    }
+
+    @Override
     public RaftLog openLog(StorageEnv env) {
-        return XodusRaftLog.open(env);
+        XodusSettings settings = XodusSettings.forLog(env);
+        return BufferedRaftLog.open(env, host -> new XodusLogStore(env, settings, host));
     }
 
     @Override

@@ -63,7 +63,7 @@ class DamagedGarbageTest {
     @Test
     void logReplacesItsFiles() {
         var hardState = new HardState(1, 1, COUNT);
-        try (RaftLog log = XodusRaftLog.open(env)) {
+        try (RaftLog log = new XodusStorageProvider().openLog(env)) {
             for (int i = 1; i <= COUNT; i++) {
                 log.append(List.of(new LogEntry(i, 1, 0, value(i))), null).join();
             }
@@ -75,14 +75,14 @@ class DamagedGarbageTest {
         for (long file = 0; file < 22; file++) {
             disk.flipBit(DIRECTORY.resolve("00000001-%016x.xd".formatted(file << 16)), 30_000, 0);
         }
-        try (RaftLog log = XodusRaftLog.open(env)) {
+        try (RaftLog log = new XodusStorageProvider().openLog(env)) {
             log.compact(COUNT - KEPT);
             Wait.until(
                     () -> !disk.exists(FIRST_FILE),
                     () -> disk.files() + " " + env.reportedFailures());
             log.append(List.of(new LogEntry(COUNT + 1, 1, 0, value(COUNT + 1))), null).join();
         }
-        try (RaftLog log = XodusRaftLog.open(env)) {
+        try (RaftLog log = new XodusStorageProvider().openLog(env)) {
             assertEquals(hardState, log.hardState());
             List<LogEntry> entries = log.read(COUNT - KEPT + 1, COUNT + 2, Long.MAX_VALUE);
             assertEquals(KEPT + 1, entries.size());

@@ -19,11 +19,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.stream.Stream;
 
-/**
- * A reference-counted RocksDB instance and its options. RocksDB's WAL is disabled, because the
- * engine replays unflushed commits from the Raft log. A memtable flush is therefore what makes
- * commits durable.
- */
+/** A reference-counted RocksDB instance and its options. */
 final class RocksDatabase implements AutoCloseable {
     static {
         RocksDB.loadLibrary();
@@ -34,6 +30,7 @@ final class RocksDatabase implements AutoCloseable {
     private final BloomFilter bloomFilter = new BloomFilter(10);
     private final Options options;
     private final WriteOptions writeOptions = new WriteOptions().setDisableWAL(true);
+    private final WriteOptions syncOptions = new WriteOptions().setSync(true);
     private final FlushOptions flushOptions = new FlushOptions().setWaitForFlush(true);
     private final ReadOptions readOptions = new ReadOptions().setVerifyChecksums(true);
     private final RocksDB rocks;
@@ -90,6 +87,7 @@ final class RocksDatabase implements AutoCloseable {
         readOptions.close();
         flushOptions.close();
         writeOptions.close();
+        syncOptions.close();
         options.close();
         bloomFilter.close();
         cache.close();
@@ -109,6 +107,12 @@ final class RocksDatabase implements AutoCloseable {
         }
     }
 
+    /** Writes a batch to RocksDB's WAL, and syncs it. */
+    void writeSynced(WriteBatch batch) throws RocksDBException {
+        rocks.write(syncOptions, batch);
+    }
+
+    /** Writes a batch without RocksDB's WAL. It is durable after the next {@link #flush}. */
     void write(WriteBatch batch) {
         try {
             rocks.write(writeOptions, batch);

@@ -1,6 +1,5 @@
 package com.example.rocks;
 
-import io.quorate.spi.plugin.Settings;
 import io.quorate.spi.storage.DirectoryLock;
 import io.quorate.spi.storage.FileIo;
 import io.quorate.spi.storage.FormatMarker;
@@ -90,17 +89,12 @@ final class RocksStateStore implements StateStore {
     }
 
     static RocksStateStore open(StorageEnv env) {
-        Settings settings = env.settings();
-        // The budget covers the cache, two write buffers, and RocksDB's indexes.
-        long defaultBytes = Math.clamp(env.memoryBudgetBytes() / 4, 1L << 20, 64L << 20);
-        long cacheBytes = settings.getByteSize("cache-bytes", defaultBytes, 1L << 20, 1L << 40);
-        long memtableBytes =
-                settings.getByteSize("memtable-bytes", defaultBytes, 64L << 10, 4L << 30);
-        settings.rejectUnknown();
+        RocksSettings settings = RocksSettings.of(env);
         AutoCloseable lock = DirectoryLock.acquire(env);
         boolean opened = false;
         try {
-            RocksStateStore store = new RocksStateStore(env, cacheBytes, memtableBytes, lock);
+            RocksStateStore store =
+                    new RocksStateStore(env, settings.cacheBytes(), settings.memtableBytes(), lock);
             opened = true;
             return store;
         } catch (IOException e) {

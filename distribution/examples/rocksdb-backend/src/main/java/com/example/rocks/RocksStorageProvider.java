@@ -1,13 +1,15 @@
 package com.example.rocks;
 
+import io.quorate.spi.plugin.Settings;
 import io.quorate.spi.storage.RaftLog;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StorageEnv;
 import io.quorate.spi.storage.StorageProvider;
+import io.quorate.spi.toolkit.BufferedRaftLog;
 
 import java.util.Set;
 
-/** Provides a state store on RocksDB. Another plugin must provide the Raft log. */
+/** Provides a Raft log and a state store, each in its own RocksDB database. */
 public final class RocksStorageProvider implements StorageProvider {
     static final String NAME = "rocks";
 
@@ -18,7 +20,7 @@ public final class RocksStorageProvider implements StorageProvider {
 
     @Override
     public String description() {
-        return "state store on RocksDB";
+        return "log and state in RocksDB";
     }
 
     @Override
@@ -33,7 +35,7 @@ public final class RocksStorageProvider implements StorageProvider {
 
     @Override
     public Set<Part> parts() {
-        return Set.of(Part.STATE);
+        return Set.of(Part.LOG, Part.STATE);
     }
 
     @Override
@@ -42,8 +44,15 @@ public final class RocksStorageProvider implements StorageProvider {
     }
 
     @Override
+    public void checkSettings(Settings settings) {
+        // The defaults are those for ample memory.
+        RocksSettings.read(settings, Long.MAX_VALUE, 0);
+    }
+
+    @Override
     public RaftLog openLog(StorageEnv env) {
-        throw new UnsupportedOperationException("plugin rocks does not provide a Raft log");
+        RocksSettings settings = RocksSettings.of(env);
+        return BufferedRaftLog.open(env, _ -> new RocksLogStore(env, settings));
     }
 
     @Override

@@ -39,7 +39,7 @@ public interface DiscoveryProvider extends Plugin {
     /**
      * The minor version of this SPI. The server rejects a provider built for a later minor version.
      */
-    int SPI_MINOR = 2;
+    int SPI_MINOR = 3;
 
     /** Returns the value of {@link #SPI_MAJOR} that the provider was compiled against. */
     int spiMajor();

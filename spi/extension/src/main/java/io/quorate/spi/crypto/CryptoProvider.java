@@ -17,7 +17,7 @@ import java.util.List;
  * javax.net.ssl.SSLSession#invalidate invalidated} during its handshake: a resumed session would
  * skip the revocation check.
  */
-@Experimental(until = "1.1")
+@Experimental(until = "1.2")
 public interface CryptoProvider extends Plugin {
     /**
      * The major version of this SPI. The server rejects a provider built for another major version.
@@ -27,7 +27,7 @@ public interface CryptoProvider extends Plugin {
     /**
      * The minor version of this SPI. The server rejects a provider built for a later minor version.
      */
-    int SPI_MINOR = 0;
+    int SPI_MINOR = 1;
 
     /** Returns the value of {@link #SPI_MAJOR} that the provider was compiled against. */
     int spiMajor();

@@ -5,7 +5,7 @@ import io.quorate.spi.plugin.Experimental;
 import java.util.regex.Pattern;
 
 /** The rules for the names and values of a {@link WitnessStore}. Thread-safe. */
-@Experimental(until = "1.1")
+@Experimental(until = "1.2")
 public final class WitnessRecords {
     private static final Pattern NAME = Pattern.compile("[a-z0-9-]{1,128}");
     private static final Pattern VALUE =

@@ -25,7 +25,7 @@ import java.util.Optional;
  * IllegalArgumentException}. Callers never write the same value to a record twice, so a version may
  * be a hash of the value.
  */
-@Experimental(until = "1.1")
+@Experimental(until = "1.2")
 public interface WitnessStore extends AutoCloseable {
     /** The maximum length of a value, in characters. */
     int MAX_VALUE_LENGTH = 1024;

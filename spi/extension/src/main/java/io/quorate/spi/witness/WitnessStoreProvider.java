@@ -10,7 +10,7 @@ import java.net.URI;
  * A witness store plugin, loaded with {@link java.util.ServiceLoader}. Its {@linkplain #name name}
  * is the scheme of the URLs that it opens.
  */
-@Experimental(until = "1.1")
+@Experimental(until = "1.2")
 public interface WitnessStoreProvider extends Plugin {
     /**
      * The major version of this SPI. The server rejects a provider built for another major version.
@@ -20,7 +20,7 @@ public interface WitnessStoreProvider extends Plugin {
     /**
      * The minor version of this SPI. The server rejects a provider built for a later minor version.
      */
-    int SPI_MINOR = 0;
+    int SPI_MINOR = 1;
 
     /** Returns the value of {@link #SPI_MAJOR} that the provider was compiled against. */
     int spiMajor();

@@ -32,6 +32,7 @@ public final class Settings {
     private final Map<String, String> values;
     private final PluginMetrics metrics;
     private final Map<String, Definition> definitions = new TreeMap<>();
+    private boolean isComplete;
 
     /**
      * The definition of a setting, recorded when a plugin reads it.
@@ -91,6 +92,14 @@ public final class Settings {
      */
     public List<Definition> definitions() {
         return List.copyOf(definitions.values());
+    }
+
+    /**
+     * Returns whether {@link #rejectUnknown()} has succeeded, which shows that {@link
+     * #definitions()} has all settings of the plugin.
+     */
+    public boolean isComplete() {
+        return isComplete;
     }
 
     /** Declares a setting and returns its configured value, or null if it has none. */
@@ -223,7 +232,8 @@ public final class Settings {
     public void rejectUnknown() {
         Set<String> unknownKeys = new TreeSet<>(values.keySet());
         unknownKeys.removeAll(definitions.keySet());
-        if (unknownKeys.isEmpty()) return;
+        isComplete = unknownKeys.isEmpty();
+        if (isComplete) return;
         StringBuilder message = new StringBuilder(owner).append(" has no setting ");
         String separator = "";
         for (String key : unknownKeys) {

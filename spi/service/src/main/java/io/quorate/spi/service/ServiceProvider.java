@@ -18,7 +18,7 @@ public interface ServiceProvider extends Plugin {
     /**
      * The minor version of this SPI. The server rejects a provider built for a later minor version.
      */
-    int SPI_MINOR = 0;
+    int SPI_MINOR = 1;
 
     /** Returns the value of {@link #SPI_MAJOR} that the provider was compiled against. */
     int spiMajor();

@@ -243,6 +243,11 @@ public final class DecoratedStorageProvider implements StorageProvider {
         }
 
         @Override
+        public long nativeMemoryBytes() {
+            return outer.nativeMemoryBytes();
+        }
+
+        @Override
         public boolean acceptsLogPrefix() {
             return outer.acceptsLogPrefix();
         }

@@ -25,7 +25,7 @@ public record FormatMarker(String plugin, StorageProvider.Part part, int format)
     /**
      * Verifies that the directory's marker is compatible with this one. If the directory has no
      * marker, writes this one and syncs it. The caller must hold the directory lock and must not be
-     * interrupted.
+     * interrupted. An older marker stays as it is until {@link #raise} is called.
      *
      * @return the format version of the directory, which is at most {@link #format()}
      * @throws StorageException.IncompatibleFormatException if the directory belongs to another
@@ -48,6 +48,27 @@ public record FormatMarker(String plugin, StorageProvider.Part part, int format)
                     "cannot write " + path + ": the disk or its quota is full; free space", e);
         } catch (IOException e) {
             throw new StorageException.FatalException("cannot read or write " + path, e);
+        }
+    }
+
+    /**
+     * Raises the directory's format to this one, so that earlier releases of the plugin refuse it.
+     * Call this before the first write that they cannot read. The change is atomic, and durable on
+     * return. The caller must hold the directory lock and must not be interrupted.
+     *
+     * <p>This is otherwise the same as {@link #verifyOrCreate}, and throws the same exceptions.
+     */
+    public void raise(FileIo io, Path directory) {
+        int storedFormat = verifyOrCreate(io, directory);
+        try {
+            if (storedFormat < format) {
+                SmallFiles.write(io, directory, FILE_NAME, serialize());
+            } else {
+                // A killed process may have left its marker in the page cache only.
+                io.syncDirectory(directory);
+            }
+        } catch (IOException e) {
+            throw StorageException.of("cannot write " + directory.resolve(FILE_NAME), e);
         }
     }
 

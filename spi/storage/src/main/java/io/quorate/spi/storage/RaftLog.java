@@ -121,7 +121,7 @@ public interface RaftLog extends AutoCloseable {
      *
      * <p>If the first entry's index is at or below {@link #lastIndex()}, the existing entries from
      * that index onward are replaced (Raft paper, section 5.3). Committed entries cannot be
-     * replaced.
+     * replaced. They are those up to the commit index of {@link #hardState()} before this call.
      *
      * <p>Every change needs an fsync, even if it affects only the term, the vote or the commit
      * index. The engine omits the commit indexes that it can recover, and relies on those that it

@@ -43,6 +43,18 @@ public interface StorageEnv {
     }
 
     /**
+     * Returns the memory outside the heap that this log or state store may use in addition to
+     * {@link #memoryBudgetBytes()}, in bytes. It is meant for the caches of a native engine, and
+     * cannot be used for direct buffers. It is 0 unless the member has a memory limit and {@code
+     * --storage-native-memory}.
+     *
+     * <p>The default implementation returns 0.
+     */
+    default long nativeMemoryBytes() {
+        return 0;
+    }
+
+    /**
      * Returns whether a damaged log may be opened with only its valid prefix, although that loses
      * synced entries. True only for a temporary copy that an offline restore reads and then
      * deletes, and never for a member. A backend may ignore it, and report the corruption.

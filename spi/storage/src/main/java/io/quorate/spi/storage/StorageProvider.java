@@ -1,6 +1,7 @@
 package io.quorate.spi.storage;
 
 import io.quorate.spi.plugin.Plugin;
+import io.quorate.spi.plugin.Settings;
 import io.quorate.spi.plugin.Stable;
 
 import java.util.Set;
@@ -22,7 +23,7 @@ public interface StorageProvider extends Plugin {
      * The minor version of this SPI, which increases with backward-compatible additions. The server
      * rejects a provider that was built against a later minor version.
      */
-    int SPI_MINOR = 1;
+    int SPI_MINOR = 2;
 
     /**
      * Returns the SPI major version that this provider was built against. Implement it as {@code
@@ -45,6 +46,14 @@ public interface StorageProvider extends Plugin {
 
     /** Returns the limits and guarantees of this provider, which the TCK verifies. */
     Capabilities capabilities();
+
+    /**
+     * Like {@link #checkSettings(Settings)}, for the settings of one part. The default
+     * implementation calls that method.
+     */
+    default void checkSettings(Part part, Settings settings) {
+        checkSettings(settings);
+    }
 
     /**
      * Opens the Raft log in {@code env.directory()} and performs crash recovery. Creates a new log

@@ -2,7 +2,7 @@ package io.quorate.spi.toolkit;
 
 import static java.util.Objects.requireNonNull;
 
-import io.quorate.spi.plugin.Experimental;
+import io.quorate.spi.plugin.Stable;
 import io.quorate.spi.storage.Cursor;
 import io.quorate.spi.storage.Keyspace;
 import io.quorate.spi.storage.LogPosition;
@@ -40,7 +40,7 @@ import java.util.function.Supplier;
  * store does. That store gets its commits from one thread at a time, but not always from the same
  * one.
  */
-@Experimental(until = "1.2")
+@Stable(since = "1.2")
 public final class BufferedStateStore extends ForwardingStateStore {
     private static final long FLUSH_DELAY_MILLIS = 1000;
     private static final byte[] NO_BYTES = {};

@@ -1,6 +1,6 @@
 package io.quorate.spi.toolkit;
 
-import io.quorate.spi.plugin.Experimental;
+import io.quorate.spi.plugin.Stable;
 
 import org.jspecify.annotations.Nullable;
 
@@ -21,7 +21,7 @@ import java.util.Arrays;
  *
  * @param <V> the type of the values, which must not be null
  */
-@Experimental(until = "1.2")
+@Stable(since = "1.2")
 public final class ByteTree<V> {
     /** Maximum number of entries in a leaf, or of children in a branch. */
     private static final int NODE_CAPACITY = 32;

@@ -29,6 +29,9 @@ public record TransportSettings(
         long queueBytes,
         int queueMessages,
         int maxIncoming) {
+    // The defaults that a listing shows. A member derives its own from its limits.
+    private static final long TYPICAL_QUEUE_BYTES = 64L << 20;
+    private static final long TYPICAL_MAX_INCOMING = 1024;
 
     /**
      * Reads the settings.
@@ -37,6 +40,20 @@ public record TransportSettings(
      * @throws IllegalArgumentException if a key is unknown or a value is out of range
      */
     public static TransportSettings of(Settings settings, TransportEnv env) {
+        return read(settings, env.sendQueueBytes(), env.maxInboundConnections());
+    }
+
+    /**
+     * Declares and checks these settings, and rejects all keys that have not been read. A transport
+     * calls this last in {@link io.quorate.spi.plugin.Plugin#checkSettings}.
+     *
+     * @throws IllegalArgumentException if a setting is invalid or unknown
+     */
+    public static void check(Settings settings) {
+        read(settings, TYPICAL_QUEUE_BYTES, TYPICAL_MAX_INCOMING);
+    }
+
+    private static TransportSettings read(Settings settings, long queueBytes, long maxIncoming) {
         Duration minDuration = Duration.ofMillis(1);
         Duration maxDuration = Duration.ofMinutes(10);
         TransportSettings transportSettings =
@@ -51,12 +68,9 @@ public record TransportSettings(
                                 "backoff-min", Duration.ofMillis(50), minDuration, maxDuration),
                         settings.getDuration(
                                 "backoff-max", Duration.ofSeconds(1), minDuration, maxDuration),
-                        settings.getByteSize(
-                                "queue-bytes", env.sendQueueBytes(), 1 << 10, 1L << 40),
+                        settings.getByteSize("queue-bytes", queueBytes, 1 << 10, 1L << 40),
                         (int) settings.getLong("queue-messages", 4096, 1, 1 << 24),
-                        (int)
-                                settings.getLong(
-                                        "incoming-max", env.maxInboundConnections(), 1, 1 << 20));
+                        (int) settings.getLong("incoming-max", maxIncoming, 1, 1 << 20));
         settings.rejectUnknown();
         return transportSettings;
     }

@@ -19,7 +19,6 @@ import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Stream;
 
 /**
  * The settings of the embedded Hazelcast member.
@@ -30,20 +29,28 @@ import java.util.stream.Stream;
  */
 record HazelcastSettings(String listen, List<String> members, String clusterName) {
     static HazelcastSettings of(Settings settings) {
-        String listen = settings.getString("listen", "").strip();
-        String members = settings.getString("members", "");
-        String name = settings.getString("cluster-name", "quorate");
-        if (listen.isEmpty() || members.isBlank()) {
+        HazelcastSettings result = read(settings);
+        result.validate();
+        return result;
+    }
+
+    static HazelcastSettings read(Settings settings) {
+        return new HazelcastSettings(
+                settings.getString("listen", "").strip(),
+                List.of(settings.getString("members", "").strip().split("\\s*,\\s*")),
+                settings.getString("cluster-name", "quorate"));
+    }
+
+    void validate() {
+        if (listen.isEmpty() || String.join("", members).isEmpty()) {
             throw new IllegalArgumentException(
                     "the transport \"hazelcast\" requires two settings: --transport-setting"
                             + " hazelcast.listen=10.0.0.1:5701 for this member, and --transport-setting"
                             + " hazelcast.members=10.0.0.1:5701,10.0.0.2:5701,10.0.0.3:5701 for all"
                             + " members");
         }
-        List<String> memberAddresses = Stream.of(members.strip().split("\\s*,\\s*")).toList();
-        memberAddresses.forEach(HazelcastSettings::parseAddress);
+        members.forEach(HazelcastSettings::parseAddress);
         parseAddress(listen);
-        return new HazelcastSettings(listen, memberAddresses, name);
     }
 
     private static MemberUrl parseAddress(String address) {

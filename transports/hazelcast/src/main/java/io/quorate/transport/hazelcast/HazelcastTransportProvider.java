@@ -8,6 +8,7 @@ import io.quorate.spi.transport.TransportException;
 import io.quorate.spi.transport.TransportHandler;
 import io.quorate.spi.transport.TransportProvider;
 import io.quorate.transport.common.PeerUrls;
+import io.quorate.transport.common.TransportSettings;
 import io.quorate.transport.common.framed.FramedTransport;
 
 import java.net.InetSocketAddress;
@@ -42,6 +43,13 @@ public final class HazelcastTransportProvider implements TransportProvider {
     @Override
     public String description() {
         return "topics of a Hazelcast cluster, without TLS";
+    }
+
+    @Override
+    public void checkSettings(Settings settings) {
+        HazelcastSettings own = HazelcastSettings.read(settings);
+        TransportSettings.check(settings);
+        own.validate();
     }
 
     @Override

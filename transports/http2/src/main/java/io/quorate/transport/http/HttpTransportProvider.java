@@ -1,9 +1,11 @@
 package io.quorate.transport.http;
 
+import io.quorate.spi.plugin.Settings;
 import io.quorate.spi.transport.Transport;
 import io.quorate.spi.transport.TransportEnv;
 import io.quorate.spi.transport.TransportHandler;
 import io.quorate.spi.transport.TransportProvider;
+import io.quorate.transport.common.TransportSettings;
 import io.quorate.transport.common.framed.FramedTransport;
 
 /** Provides the {@code http2} transport. */
@@ -31,6 +33,11 @@ public final class HttpTransportProvider implements TransportProvider {
     @Override
     public boolean supportsUnixSockets() {
         return true;
+    }
+
+    @Override
+    public void checkSettings(Settings settings) {
+        TransportSettings.check(settings);
     }
 
     @Override

@@ -1,9 +1,11 @@
 package io.quorate.transport.rafthttp;
 
+import io.quorate.spi.plugin.Settings;
 import io.quorate.spi.transport.Transport;
 import io.quorate.spi.transport.TransportEnv;
 import io.quorate.spi.transport.TransportHandler;
 import io.quorate.spi.transport.TransportProvider;
+import io.quorate.transport.common.TransportSettings;
 
 /** Provides the {@code rafthttp} transport. */
 public final class RaftHttpTransportProvider implements TransportProvider {
@@ -35,6 +37,11 @@ public final class RaftHttpTransportProvider implements TransportProvider {
     @Override
     public boolean supportsEtcdPeers() {
         return true;
+    }
+
+    @Override
+    public void checkSettings(Settings settings) {
+        TransportSettings.check(settings);
     }
 
     @Override

@@ -12,7 +12,7 @@ import io.quorate.spi.plugin.Settings;
  * @param maxTables the number of SSTables above which a compaction starts
  * @param indexStepBytes the growth of an SSTable's index after which its block size doubles
  */
-record LsmSettings(
+public record LsmSettings(
         long minMemtableBytes,
         long maxMemtableBytes,
         int blockBytes,
@@ -23,7 +23,7 @@ record LsmSettings(
      * Gives half of the memory budget to four memtables and a quarter to the block cache. The rest
      * is for the indexes of the SSTables and the buffers of their writers.
      */
-    static LsmSettings of(Settings settings, long budgetBytes) {
+    public static LsmSettings of(Settings settings, long budgetBytes) {
         long defaultMemtableBytes = Math.clamp(budgetBytes / 8, 256L << 10, 64L << 20);
         long defaultCacheBytes = Math.min(budgetBytes / 4, 64L << 20);
         LsmSettings lsmSettings =

@@ -9,9 +9,9 @@ import io.quorate.spi.plugin.Settings;
  * @param cacheBytes the total size of the recent entries that are cached on the heap
  * @param groupBytes the size limit of a commit group, unless it consists of a single batch
  */
-record WalSettings(long segmentBytes, long cacheBytes, int groupBytes) {
+public record WalSettings(long segmentBytes, long cacheBytes, int groupBytes) {
     /** Leaves half of the memory budget to the index of the entries. */
-    static WalSettings of(Settings settings, long budgetBytes) {
+    public static WalSettings of(Settings settings, long budgetBytes) {
         long defaultCacheBytes = Math.min(1L << 20, budgetBytes / 4);
         WalSettings parsed =
                 new WalSettings(

@@ -49,15 +49,15 @@ public final class DirectoryDiscovery implements DiscoveryProvider {
     }
 
     @Override
+    public void checkSettings(Settings settings) {
+        Options.read(settings);
+    }
+
+    @Override
     public InitialCluster discover(DiscoveryEnv env) {
-        Settings settings = env.settings();
-        String path = settings.getString("path", "");
-        long size = settings.getLong("size", 3, 1, 99);
-        settings.rejectUnknown();
-        if (path.isEmpty()) {
-            throw new IllegalArgumentException(
-                    "missing setting; pass --discovery-setting " + NAME + ".path=DIRECTORY");
-        }
+        Options options = Options.read(env.settings());
+        String path = options.path();
+        long size = options.size();
         List<Path> slots =
                 LongStream.range(0, size).mapToObj(i -> Path.of(path, "slot-" + i)).toList();
         String localEntry =
@@ -116,5 +116,18 @@ public final class DirectoryDiscovery implements DiscoveryProvider {
                         + directory
                         + " are taken; join with etcdctl member add, or specify an empty"
                         + " directory");
+    }
+
+    private record Options(String path, long size) {
+        static Options read(Settings settings) {
+            String path = settings.getString("path", "");
+            long size = settings.getLong("size", 3, 1, 99);
+            settings.rejectUnknown();
+            if (path.isEmpty()) {
+                throw new IllegalArgumentException(
+                        "missing setting; pass --discovery-setting " + NAME + ".path=DIRECTORY");
+            }
+            return new Options(path, size);
+        }
     }
 }

@@ -1,16 +1,15 @@
 package com.example.storage;
 
+import io.quorate.spi.plugin.Settings;
 import io.quorate.spi.storage.RaftLog;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StorageEnv;
 import io.quorate.spi.storage.StorageProvider;
+import io.quorate.spi.toolkit.BufferedRaftLog;
 
 import java.util.Set;
 
-/**
- * Provides an in-memory state store that is persisted in a journal. Another plugin must provide the
- * Raft log.
- */
+/** Provides a Raft log and a state store on the heap, each persisted in a journal. */
 public final class HeapStorage implements StorageProvider {
     /** The plugin name that users pass on the command line. */
     static final String NAME = "heap";
@@ -22,7 +21,7 @@ public final class HeapStorage implements StorageProvider {
 
     @Override
     public String description() {
-        return "in-memory state store, persisted in a journal";
+        return "log and state on the heap, persisted in journals";
     }
 
     @Override
@@ -37,7 +36,7 @@ public final class HeapStorage implements StorageProvider {
 
     @Override
     public Set<Part> parts() {
-        return Set.of(Part.STATE);
+        return Set.of(Part.LOG, Part.STATE);
     }
 
     @Override
@@ -46,13 +45,19 @@ public final class HeapStorage implements StorageProvider {
     }
 
     @Override
+    public void checkSettings(Settings settings) {
+        settings.rejectUnknown();
+    }
+
+    @Override
     public RaftLog openLog(StorageEnv env) {
-        throw new UnsupportedOperationException("plugin " + NAME + " does not provide a Raft log");
+        checkSettings(env.settings());
+        return BufferedRaftLog.open(env, _ -> new HeapLogStore(env));
     }
 
     @Override
     public StateStore openState(StorageEnv env) {
-        env.settings().rejectUnknown();
+        checkSettings(env.settings());
         return new HeapStore(env);
     }
 }

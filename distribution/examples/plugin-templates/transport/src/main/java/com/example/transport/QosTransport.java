@@ -5,6 +5,7 @@ import io.quorate.spi.transport.Transport;
 import io.quorate.spi.transport.TransportEnv;
 import io.quorate.spi.transport.TransportHandler;
 import io.quorate.spi.transport.TransportProvider;
+import io.quorate.transport.common.TransportSettings;
 import io.quorate.transport.common.framed.FramedTransport;
 
 /**
@@ -38,9 +39,18 @@ public final class QosTransport implements TransportProvider {
     }
 
     @Override
+    public void checkSettings(Settings settings) {
+        dscp(settings);
+        TransportSettings.check(settings);
+    }
+
+    @Override
     public Transport open(TransportEnv env, TransportHandler handler) {
         Settings settings = env.settings();
-        int dscp = (int) settings.getLong("dscp", EXPEDITED_FORWARDING, 0, 63);
-        return FramedTransport.open(env, settings, handler, new QosPipeFactory(dscp));
+        return FramedTransport.open(env, settings, handler, new QosPipeFactory(dscp(settings)));
+    }
+
+    private static int dscp(Settings settings) {
+        return (int) settings.getLong("dscp", EXPEDITED_FORWARDING, 0, 63);
     }
 }

@@ -28,6 +28,12 @@ public final class RegistryProvider implements ServiceProvider {
     }
 
     @Override
+    public void checkSettings(Settings settings) {
+        // The services hold no resources until they are served.
+        open(settings);
+    }
+
+    @Override
     public ServiceSet open(Settings settings) {
         String prefix = settings.getString("prefix", "/services/");
         Duration maxTtl =

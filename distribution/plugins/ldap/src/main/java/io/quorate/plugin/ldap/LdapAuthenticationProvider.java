@@ -27,6 +27,11 @@ public final class LdapAuthenticationProvider implements AuthenticationProvider 
     }
 
     @Override
+    public void checkSettings(Settings settings) {
+        LdapSettings.read(settings);
+    }
+
+    @Override
     public Authenticator open(Settings settings) {
         return new LdapAuthenticator(LdapSettings.read(settings), System::nanoTime);
     }

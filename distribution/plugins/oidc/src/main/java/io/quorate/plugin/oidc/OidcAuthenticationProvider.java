@@ -27,6 +27,11 @@ public final class OidcAuthenticationProvider implements AuthenticationProvider 
     }
 
     @Override
+    public void checkSettings(Settings settings) {
+        OidcSettings.read(settings);
+    }
+
+    @Override
     public Authenticator open(Settings settings) {
         return new OidcAuthenticator(OidcSettings.read(settings), System::nanoTime);
     }

@@ -33,6 +33,12 @@ public final class SchemaAdmissionProvider implements AdmissionProvider {
     }
 
     @Override
+    public void checkSettings(Settings settings) {
+        // The rules hold no resources.
+        open(settings);
+    }
+
+    @Override
     public AdmissionController open(Settings settings) {
         String file = settings.getString("rules-file", "");
         int maxTokens =

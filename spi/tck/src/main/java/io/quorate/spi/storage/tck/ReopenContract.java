@@ -81,6 +81,14 @@ public abstract class ReopenContract {
         return Map.of();
     }
 
+    /**
+     * Returns the providers of earlier releases whose data this release must open. The default is
+     * none. {@link io.quorate.spi.plugin.tck.PackagedPlugin} loads one from its jars.
+     */
+    protected List<StorageProvider> earlierReleases() {
+        return List.of();
+    }
+
     private RaftLog openLog() {
         return openLog(directory);
     }
@@ -289,6 +297,26 @@ public abstract class ReopenContract {
         assertThrows(
                 StorageException.IncompatibleFormatException.class,
                 () -> open(part, directory).close());
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void refusesNewerFormatAndLeavesItUnchanged(Part part) throws Exception {
+        assumePart(part);
+        FormatChanges.assertRefusesNewerFormat(provider(), part, directory);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void upgradeKeepsDataAndEarlierReleaseReadsOrRefusesIt(Part part) throws Exception {
+        assumePart(part);
+        List<StorageProvider> releases =
+                earlierReleases().stream().filter(each -> each.parts().contains(part)).toList();
+        assumeTrue(!releases.isEmpty(), "earlierReleases() has no provider of " + part);
+        for (StorageProvider earlier : releases) {
+            Path store = Files.createTempDirectory(directory, "store");
+            FormatChanges.assertUpgrades(earlier, provider(), part, store);
+        }
     }
 
     @ParameterizedTest

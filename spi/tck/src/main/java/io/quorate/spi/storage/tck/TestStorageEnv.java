@@ -20,12 +20,14 @@ import java.util.concurrent.atomic.LongAdder;
 /**
  * A {@link StorageEnv} for tests, used as in {@code
  * provider.openLog(TestStorageEnv.forDirectory(directory))}. Its configuration is immutable; it
- * records reported failures and timings. Thread-safe.
+ * records reported failures, timings and the settings that were read. Thread-safe, except for
+ * {@link #settings()}.
  */
 public final class TestStorageEnv implements StorageEnv {
     private final Path directory;
     private final FileIo io;
     private final Map<String, String> settings;
+    private final Settings pluginSettings;
     private final OptionalLong memoryBudgetBytes;
     private final List<StorageException> reportedFailures = new CopyOnWriteArrayList<>();
     private final Map<Timing, LongAdder> observationCounts = new ConcurrentHashMap<>();
@@ -38,6 +40,7 @@ public final class TestStorageEnv implements StorageEnv {
         this.directory = directory;
         this.io = io;
         this.settings = settings;
+        this.pluginSettings = new Settings("storage under test", settings);
         this.memoryBudgetBytes = memoryBudgetBytes;
     }
 
@@ -96,7 +99,7 @@ public final class TestStorageEnv implements StorageEnv {
 
     @Override
     public Settings settings() {
-        return new Settings("storage under test", settings);
+        return pluginSettings;
     }
 
     @Override

@@ -1,4 +1,4 @@
-package io.quorate.backend.xodus;
+package io.quorate.spi.toolkit;
 
 import java.util.Arrays;
 
