@@ -39,6 +39,12 @@ module io.quorate.api.proto {
             io.quorate.engine.formats,
             io.quorate.engine.node;
 
+    // Quorate's own service for its tools.
+    exports io.quorate.api.proto.support to
+            com.google.protobuf,
+            io.quorate.engine.service,
+            io.quorate.etcdctl;
+
     // The service host is in a child layer, and uses this package through the engine.
     exports io.quorate.api.proto.memory to
             io.quorate.api.json,

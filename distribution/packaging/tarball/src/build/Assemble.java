@@ -33,6 +33,7 @@ public final class Assemble {
             for (Path script : scripts.toList()) makeExecutable(script);
         }
         Files.copy(license, home.resolve("LICENSE"), StandardCopyOption.REPLACE_EXISTING);
+        copyManual(license.resolveSibling("docs"), home.resolve("docs"));
         for (Path file : findFiles(home)) Files.setLastModifiedTime(file, modificationTime);
         if (!args[5].equals("tarball")) return;
 
@@ -46,6 +47,19 @@ public final class Assemble {
                 Path target = to.resolve(from.relativize(file).toString());
                 if (Files.isDirectory(file)) Files.createDirectories(target);
                 else Files.copy(file, target, StandardCopyOption.REPLACE_EXISTING);
+            }
+        }
+    }
+
+    /** Copies the pages that messages and alerts refer to, without their pictures. */
+    private static void copyManual(Path from, Path to) throws IOException {
+        for (String section : List.of("getting-started", "operations", "reference")) {
+            Files.createDirectories(to.resolve(section));
+            try (var pages = Files.newDirectoryStream(from.resolve(section), "*.md")) {
+                for (Path page : pages) {
+                    Path target = to.resolve(from.relativize(page).toString());
+                    Files.copy(page, target, StandardCopyOption.REPLACE_EXISTING);
+                }
             }
         }
     }

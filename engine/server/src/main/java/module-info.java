@@ -33,6 +33,7 @@ module io.quorate.engine.server {
     exports io.quorate.engine.server.plugin;
     exports io.quorate.engine.server.process;
     exports io.quorate.engine.server.storage;
+    exports io.quorate.engine.server.support;
     exports io.quorate.engine.service.discovery;
 
     uses io.quorate.engine.service.extension.HttpExtension;

@@ -21,7 +21,8 @@ lower_limit() {
 }
 
 # Applies --memory-limit. The arguments are the server's. As in the server, a limit in the configuration file replaces the
-# flag and the variable. If the file may contain one, a separate JVM parses it, which requires start.sh.
+# flag and the variable, and any of them replaces the distribution's default.
+# If the file may contain one, a separate JVM parses it, which requires start.sh.
 read_configured_limit() {
   size=${ETCD_MEMORY_LIMIT-} config_file='' previous=''
   for argument; do
@@ -41,23 +42,37 @@ read_configured_limit() {
     in_file=$(QUORATE_JAVA_OPTS='' start -m io.quorate.etcd/io.quorate.etcd.flags.MemoryLimitReader "$config_file" 2>/dev/null) || in_file=''
     size=${in_file:-$size}
   fi
+  [ -n "$size" ] || [ ! -f "$home/lib/distribution.conf" ] || size=$(sed -n 's/^--memory-limit=//p' "$home/lib/distribution.conf")
   lower_limit "$size"
 }
 
-# Sets $crypto_plugin to the value of --crypto-plugin, from the arguments or the sources of read_configured_limit. A value
-# from a configuration file need not be exact.
-read_crypto_plugin() {
-  crypto_plugin=${ETCD_CRYPTO_PLUGIN-} previous=
+# Sets $setting to the value of the flag $1, whose variable has the value $2. The other arguments are the server's. Uses
+# the configuration file that read_configured_limit has found. A value from a file need not be exact.
+read_setting() {
+  flag=$1 setting=$2 previous=
+  shift 2
   for argument; do
-    case $previous in --crypto-plugin | -crypto-plugin) crypto_plugin=$argument ;; esac
-    case $argument in --crypto-plugin=* | -crypto-plugin=*) crypto_plugin=${argument#*=} ;; esac
+    case $previous in "--$flag" | "-$flag") setting=$argument ;; esac
+    case $argument in "--$flag="* | "-$flag="*) setting=${argument#*=} ;; esac
     previous=$argument
   done
-  [ ! -f "${config_file-}" ] || crypto_plugin=
+  [ ! -f "${config_file-}" ] || setting=
   for file in "${config_file-}" "$home/lib/distribution.conf"; do
-    [ -n "$crypto_plugin" ] || [ ! -f "$file" ] ||
-      crypto_plugin=$(sed -n 's/^[^#]*crypto-plugin[^a-z]*\([a-z0-9-]*\).*/\1/p' "$file" 2>/dev/null) || true
+    [ -n "$setting" ] || [ ! -f "$file" ] ||
+      setting=$(sed -n "s/^[^#]*${flag}[^a-z0-9]*\([a-z0-9-]*\).*/\1/p" "$file" 2>/dev/null) || true
   done
+}
+
+# Sets $crypto_plugin. The arguments are the server's.
+read_crypto_plugin() {
+  read_setting crypto-plugin "${ETCD_CRYPTO_PLUGIN-}" "$@"
+  crypto_plugin=$setting
+}
+
+# Sets $native_percent, unless the value is invalid. The arguments are the server's.
+read_native_memory() {
+  read_setting storage-native-memory "${ETCD_STORAGE_NATIVE_MEMORY-}" "$@"
+  case $setting in [1-9] | [1-9][0-9]) native_percent=$setting ;; esac
 }
 
 # Calls the function $3 with the directory of this process's cgroup (v1 or v2) for the controller $2, and with those of
@@ -164,6 +179,10 @@ apply_memory_limit() {
   # In MiB. The JVM, classes, compiled code and stacks take a fixed amount. The collector's tables and I/O buffers grow
   # with the heap.
   heap=$((((limit >> 20) - 148) * 9 / 10))
+  # A native storage engine gets a part of that, but leaves a heap of 96 MiB.
+  native=$((heap * ${native_percent:-0} / 100))
+  [ $native -le $((heap - 96)) ] || native=$((heap > 96 ? heap - 96 : 0))
+  [ $native = 0 ] || jvm="$jvm -Dquorate.memory.native=$((native << 20))" heap=$((heap - native))
   # The connections of a cryptography plugin hold native memory: up to a third as much as the heap (ADR 53).
   [ "${crypto_plugin:-jdk}" = jdk ] || heap=$((heap * 3 / 4))
   [ $heap -ge "${1-32}" ] || heap=${1-32}

@@ -26,4 +26,5 @@ module io.quorate.engine.service {
     exports io.quorate.engine.service.tracing;
     exports io.quorate.engine.service.http;
     exports io.quorate.engine.service.peer;
+    exports io.quorate.engine.service.support;
 }

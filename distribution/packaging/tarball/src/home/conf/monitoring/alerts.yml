@@ -1,7 +1,7 @@
 # Prometheus alerting rules for Quorate. They select the scrape jobs whose name contains "etcd". Members with the same
 # job, namespace and cluster labels are treated as one cluster. Each expression ends with its threshold.
 #
-# runbook_url is a path in the source repository. Prefix it with the address at which you publish the documentation.
+# A runbook_url without a host is a path in the installation. To make it a link, publish that directory and add its address.
 groups:
   - name: quorate-cluster
     rules:

@@ -105,7 +105,8 @@ class RestoreIT extends MemberTestBase {
         assertRefused("not a complete snapshot", member(0), directory);
         assertRefused("not a complete snapshot", member(0), truncated);
         assertRefused("is corrupt", member(0), corrupt);
-        assertRefused("--initial-cluster", member(0).set("discovery-srv", "example.com"), snapshot);
+        assertRefused(
+                "unknown discovery plugin", member(0).set("discovery-plugin", "absent"), snapshot);
         resize(1);
         assertRefused("not among the 1 desired", automaticMember(1), snapshot);
 

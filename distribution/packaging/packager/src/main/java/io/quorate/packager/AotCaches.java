@@ -1,5 +1,7 @@
 package io.quorate.packager;
 
+import io.quorate.api.common.Product;
+
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -45,10 +47,12 @@ final class AotCaches {
         FileTrees.normalizeModesAndTimestamps(staging.root());
         if (!canMount(staging, log)) return;
         log.accept("recording AOT caches");
-        for (String command : List.of("etcd", "etcdctl")) {
+        Product product = staging.recipe().identity();
+        for (String command : List.of(product.server(), product.client())) {
             if (!Files.exists(home.resolve("bin").resolve(command))) continue;
             try {
-                runInNamespace(staging, "QUORATE_AOT=record", path + "/bin/" + command);
+                runInNamespace(
+                        staging, product.rename("QUORATE_AOT=record"), path + "/bin/" + command);
             } catch (PackagingException e) {
                 Path logFile = home.resolve("lib/" + command + ".aot.log");
                 if (!Files.exists(logFile)) throw e;

@@ -1,10 +1,12 @@
 package io.quorate.packager;
 
 import io.quorate.api.common.DurableFiles;
+import io.quorate.api.common.Product;
 
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -29,11 +31,15 @@ final class InstallationAssembler {
                     "licenses/THIRD-PARTY.txt",
                     "plugins/README.md");
 
+    private static final String STANDARD_NAME = "quorate";
+
     private final Recipe recipe;
+    private final Product product;
     private final Path home;
 
     private InstallationAssembler(Recipe recipe, Path home) {
         this.recipe = recipe;
+        this.product = recipe.identity();
         this.home = home;
     }
 
@@ -47,6 +53,14 @@ final class InstallationAssembler {
         Sbom baseSbom = Sbom.read(baseInstallation);
         copyShippedFiles(baseInstallation);
         removeModules(baseSbom);
+        new Renaming(product).applyTo(home);
+        if (!recipe.name().equals(STANDARD_NAME)
+                || product.isRenamed()
+                || product.hasOwnPorts()
+                || recipe.product().isPresent()) {
+            product.write(home.resolve(Product.FILE));
+        }
+        addJvmOptions();
         for (String plugin : recipe.plugins()) installPlugin(plugin);
         // Only now, because the recipe's plugins can be Maven artifacts.
         if (recipe.excludedModules().contains(ModuleRemover.RESOLVER_MODULE)) {
@@ -54,11 +68,14 @@ final class InstallationAssembler {
         }
         recipe.distributionConfig().writeTo(home);
         checkDefaultPluginsInstalled();
+        // The first line only says that the check has passed.
+        runEtcd("check", "--defaults").lines().skip(1).forEach(log);
         applyBranding();
-        SbomComponent product =
+        addFiles();
+        SbomComponent application =
                 SbomComponent.of("application", recipe.name(), recipe.version())
                         .withLicense(recipe.license());
-        Sbom sbom = baseSbom.forJars(product, FileTrees.findJars(home));
+        Sbom sbom = baseSbom.forJars(application, FileTrees.findJars(home));
         sbom.write(home.resolve(Sbom.FILE_NAME));
         Licenses.write(recipe, sbom, home, log);
         return sbom;
@@ -86,9 +103,13 @@ final class InstallationAssembler {
      * may also contain data, caches and plugins.
      */
     private void copyShippedFiles(Path baseInstallation) throws IOException {
+        if (Product.CURRENT.isRenamed() || Product.CURRENT.hasOwnPorts()) {
+            throw new PackagingException(
+                    "this installation has its own names or ports; run the quorate-pack of a Quorate release");
+        }
         List<Path> files = new ArrayList<>();
         for (String file : SHIPPED_FILES) files.add(baseInstallation.resolve(file));
-        for (String directory : List.of("bin", "conf")) {
+        for (String directory : List.of("bin", "conf", "docs")) {
             files.addAll(FileTrees.findFiles(baseInstallation.resolve(directory)));
         }
         for (String directory : List.of("lib", "maven")) {
@@ -125,7 +146,7 @@ final class InstallationAssembler {
     }
 
     private void applyBranding() throws IOException {
-        for (String unit : LinuxPackages.UNITS) {
+        for (String unit : LinuxPackages.units(product)) {
             Path file = home.resolve("conf").resolve(unit);
             Files.writeString(
                     file,
@@ -134,11 +155,18 @@ final class InstallationAssembler {
                                     "(?m)^((?:ExecStart|RequiresMountsFor)=.*?)/opt/[^/\\s]+",
                                     "$1" + recipe.installationPath()));
         }
-        Path unitFile = home.resolve("conf/etcd.service");
+        Path unitFile = home.resolve("conf/" + product.unit() + ".service");
         if (recipe.product().isPresent()) {
             replaceLine(unitFile, "Description=", recipe.displayName().replace("%", "%%"));
         }
         replaceLine(home.resolve("conf/compose.yml"), "  image: ", recipe.image());
+        Path alerts = home.resolve("conf/monitoring/alerts.yml");
+        Files.writeString(
+                alerts,
+                Files.readString(alerts)
+                        .replace(
+                                "runbook_url: docs/",
+                                "runbook_url: " + recipe.documentationUrl() + "docs/"));
         Path dockerfile = home.resolve("Dockerfile");
         replaceLine(dockerfile, "#   docker build -t ", recipe.image() + " .");
         replaceLine(dockerfile, "ARG INSTALLATION=", recipe.installationPath());
@@ -146,6 +174,32 @@ final class InstallationAssembler {
         setLabel(dockerfile, "version", recipe.version());
         setLabel(dockerfile, "licenses", recipe.license());
         setLabel(dockerfile, "authors", recipe.support().orElse(""));
+    }
+
+    /** Quotes each option as the java command's argument files require. */
+    private void addJvmOptions() throws IOException {
+        Files.write(
+                home.resolve("conf/jvm.options"),
+                recipe.jvmOptions().stream()
+                        .map(option -> '"' + option.replaceAll("[\"\\\\]", "\\\\$0") + '"')
+                        .toList(),
+                StandardOpenOption.APPEND);
+    }
+
+    private void addFiles() throws IOException {
+        for (var entry : recipe.files().entrySet()) {
+            Path source = entry.getValue().toRealPath();
+            for (Path file : FileTrees.findFiles(source)) {
+                Path target = home.resolve(entry.getKey()).resolve(source.relativize(file));
+                if (target.startsWith(home.resolve("bin")) && Files.exists(target)) {
+                    throw new PackagingException(
+                            "files: %s is one of the server's scripts; choose another name"
+                                    .formatted(home.relativize(target)));
+                }
+                FileTrees.copy(file, target);
+                if (target.startsWith(home.resolve("bin"))) FileTrees.setMode(target, 0755);
+            }
+        }
     }
 
     private static void setLabel(Path dockerfile, String name, String value) throws IOException {
@@ -164,11 +218,13 @@ final class InstallationAssembler {
     }
 
     private String runEtcd(String... args) throws IOException {
-        ProcessBuilder etcd = new ProcessBuilder(home.resolve("bin/etcd").toString());
+        ProcessBuilder etcd =
+                new ProcessBuilder(home.resolve("bin").resolve(product.server()).toString());
         etcd.command().addAll(List.of(args));
         etcd.environment().put("JAVA_HOME", System.getProperty("java.home"));
-        etcd.environment().put("QUORATE_AOT", "off");
-        etcd.environment().putIfAbsent("QUORATE_JAVA_OPTS", "-XX:TieredStopAtLevel=1");
+        etcd.environment().put(product.rename("QUORATE_AOT"), "off");
+        etcd.environment()
+                .putIfAbsent(product.rename("QUORATE_JAVA_OPTS"), "-XX:TieredStopAtLevel=1");
         return ExternalTools.run(etcd.directory(recipe.directory().toFile()));
     }
 }

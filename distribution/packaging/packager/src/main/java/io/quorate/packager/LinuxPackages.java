@@ -1,5 +1,7 @@
 package io.quorate.packager;
 
+import io.quorate.api.common.Product;
+
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -18,15 +20,21 @@ import java.util.regex.Pattern;
  * resources.
  */
 final class LinuxPackages {
-    /** The systemd units in the {@code conf} directory of an installation. */
-    static final List<String> UNITS = List.of("etcd.service", "etcd-aot.service");
-
-    private static final String CONFIG_FILE = "/etc/etcd/etcd.conf";
     private static final Pattern PLACEHOLDER = Pattern.compile("@([a-z.-]+)@");
 
     private LinuxPackages() {}
 
+    /** Returns the systemd units in the {@code conf} directory of an installation. */
+    static List<String> units(Product product) {
+        return List.of(product.unit() + ".service", product.unit() + "-aot.service");
+    }
+
+    private static String configFile(Product product) {
+        return product.configDirectory().resolve(product.configFileName()).toString();
+    }
+
     static Path buildDeb(StagingArea staging, String architecture) throws IOException {
+        Product product = staging.recipe().identity();
         Path root = createPayload(staging, "deb");
         Map<String, String> variables = templateVariables(staging.recipe());
         variables.put("architecture", architecture.replace("ppc64le", "ppc64el"));
@@ -35,9 +43,11 @@ final class LinuxPackages {
                 ExternalTools.run("du", "-sk", "--apparent-size", root.toString()).split("\t")[0]);
         Path controlDirectory = root.resolve("DEBIAN");
         FileTrees.write(controlDirectory.resolve("control"), renderTemplate("control", variables));
-        FileTrees.write(controlDirectory.resolve("conffiles"), CONFIG_FILE + "\n");
+        FileTrees.write(controlDirectory.resolve("conffiles"), configFile(product) + "\n");
         FileTrees.normalizeModesAndTimestamps(controlDirectory);
         for (String script : List.of("preinst", "postinst", "prerm", "postrm")) {
+            // It refuses to replace Debian's etcd.
+            if (script.equals("preinst") && product.isRenamed()) continue;
             FileTrees.write(controlDirectory.resolve(script), renderTemplate(script, variables));
             FileTrees.setMode(controlDirectory.resolve(script), 0755);
         }
@@ -80,6 +90,7 @@ final class LinuxPackages {
 
     private static Path createPayload(StagingArea staging, String directoryName)
             throws IOException {
+        Product product = staging.recipe().identity();
         Path root = Files.createDirectory(staging.workDirectory().resolve(directoryName));
         ExternalTools.run(
                 "cp",
@@ -88,13 +99,13 @@ final class LinuxPackages {
                 staging.root().resolve("opt").toString(),
                 root.toString());
         linkCommands(staging, root.resolve("usr/bin"));
-        for (String unit : UNITS) {
+        for (String unit : units(product)) {
             FileTrees.copy(
                     staging.home().resolve("conf/" + unit),
                     root.resolve("usr/lib/systemd/system/" + unit));
         }
-        Path configFile = FileTrees.resolveUnder(root, CONFIG_FILE);
-        FileTrees.copy(staging.home().resolve("conf/etcd.conf"), configFile);
+        Path configFile = FileTrees.resolveUnder(root, configFile(product));
+        FileTrees.copy(staging.home().resolve("conf/" + product.configFileName()), configFile);
         FileTrees.normalizeModesAndTimestamps(root);
         // The file may later contain passwords, and systemd reads it as root.
         FileTrees.setMode(configFile, 0600);
@@ -118,6 +129,12 @@ final class LinuxPackages {
         variables.put("title", recipe.displayName());
         variables.put("support", recipe.support().orElse(recipe.displayName() + " maintainers"));
         variables.put("license", recipe.license());
+        Product product = recipe.identity();
+        variables.put("unit", product.unit());
+        variables.put("user", product.user());
+        variables.put("directory", product.directory());
+        variables.put("config-file", configFile(product));
+        variables.put("conflicts", product.isRenamed() ? "" : "Conflicts: etcd");
         return variables;
     }
 
@@ -132,7 +149,7 @@ final class LinuxPackages {
                     String name = match.group(1);
                     return Matcher.quoteReplacement(
                             name.endsWith(".sh")
-                                    ? readResource(name).strip()
+                                    ? renderTemplate(name, variables).strip()
                                     : variables.get(name));
                 });
     }

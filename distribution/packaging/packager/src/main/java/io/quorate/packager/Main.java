@@ -56,6 +56,12 @@ etcdctl and etcdutl, as self-extracting files that can be copied.
             Recipe recipe =
                     Recipe.read(Path.of(flags.arguments().getFirst()), Sbom.read(base).version());
             Set<PackageFormat> formats = PackageFormat.select(flags.getList("formats"), Main::log);
+            if (recipe.identity().isRenamed()
+                    && formats.remove(PackageFormat.BINARIES)
+                    && flags.isSet("formats")) {
+                throw new PackagingException(
+                        "the format binaries stands in for etcd's own download, so it has etcd's names; remove it from --formats");
+            }
             Optional<Path> jmods =
                     Optional.of(flags.getString("jmods"))
                             .filter(directory -> !directory.isEmpty())

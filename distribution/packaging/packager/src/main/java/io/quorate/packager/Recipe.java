@@ -3,6 +3,7 @@ package io.quorate.packager;
 import static java.util.Objects.requireNonNull;
 
 import io.quorate.api.common.EtcdRelease;
+import io.quorate.api.common.Product;
 import io.quorate.api.common.TextFiles;
 import io.quorate.cli.system.DistributionConfig;
 
@@ -29,6 +30,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 
 /**
  * The parsed YAML file that describes a distribution; {@code docs/extending/custom-distribution.md}
@@ -39,6 +41,9 @@ import java.util.Optional;
  * @param excludedModules the modules to remove, named as described in {@link ModuleRemover}
  * @param plugins the plugins to add, each an argument of {@code etcd plugins install}
  * @param jdkModules the modules to add to the Java runtime
+ * @param identity the names and the ports
+ * @param files the files and directories to add, by their paths in the installation
+ * @param documentationUrl what precedes the paths in the alerts' links; may be empty
  */
 record Recipe(
         Path directory,
@@ -51,7 +56,11 @@ record Recipe(
         List<String> excludedModules,
         List<String> plugins,
         List<String> jdkModules,
-        List<DistributionConfig.Default> defaults) {
+        List<DistributionConfig.Default> defaults,
+        Product identity,
+        Map<String, Path> files,
+        List<String> jvmOptions,
+        String documentationUrl) {
     private static final List<String> KEYS =
             List.of(
                     "name",
@@ -63,7 +72,12 @@ record Recipe(
                     "without",
                     "plugins",
                     "jdk-modules",
-                    "defaults");
+                    "defaults",
+                    "names",
+                    "ports",
+                    "files",
+                    "jvm-options",
+                    "documentation-url");
 
     private static final int MAX_DEPTH = 100;
     private static final int MAX_BYTES = 1 << 20;
@@ -94,15 +108,15 @@ record Recipe(
      */
     static Recipe read(Path file, String baseVersion) throws IOException {
         Map<?, ?> yaml = asMap(file.toString(), loadYaml(file));
-        for (Object key : yaml.keySet()) {
-            String name = String.valueOf(key);
-            if (!KEYS.contains(name)) throw PackagingException.unknownName("key", name, KEYS);
-        }
+        requireKnownKeys(yaml, KEYS);
         Path directory = requireNonNull(file.toAbsolutePath().getParent());
+        String name = optionalString(yaml, "name").orElse("");
+        String version = optionalString(yaml, "version").orElse(baseVersion);
+        String title = optionalString(yaml, "product").orElse(name);
         return new Recipe(
                 directory,
-                optionalString(yaml, "name").orElse(""),
-                optionalString(yaml, "version").orElse(baseVersion),
+                name,
+                version,
                 optionalString(yaml, "product"),
                 optionalString(yaml, "support"),
                 optionalString(yaml, "license").orElse("Apache-2.0"),
@@ -110,7 +124,22 @@ record Recipe(
                 stringList(yaml, "without"),
                 stringList(yaml, "plugins"),
                 stringList(yaml, "jdk-modules"),
-                defaults(asMap("defaults", yaml.get("defaults"))));
+                defaults(asMap("defaults", yaml.get("defaults"))),
+                Renaming.parse(
+                        title,
+                        version,
+                        asMap("names", yaml.get("names")),
+                        asMap("ports", yaml.get("ports"))),
+                addedFiles(directory, asMap("files", yaml.get("files"))),
+                jvmOptions(stringList(yaml, "jvm-options")),
+                optionalString(yaml, "documentation-url").map(Recipe::documentationUrl).orElse(""));
+    }
+
+    static void requireKnownKeys(Map<?, ?> yaml, List<String> keys) {
+        for (Object key : yaml.keySet()) {
+            String name = String.valueOf(key);
+            if (!keys.contains(name)) throw PackagingException.unknownName("key", name, keys);
+        }
     }
 
     /** Returns the display name. */
@@ -192,6 +221,50 @@ record Recipe(
         }
     }
 
+    private static Map<String, Path> addedFiles(Path directory, Map<?, ?> files) {
+        Map<String, Path> sourcesByTarget = new TreeMap<>();
+        for (Object key : files.keySet()) {
+            String target = requireSingleLine("a key in files", key);
+            if (!target.matches("(bin|conf|docs|share)(/\\w[\\w.+-]*+)++")) {
+                throw new PackagingException(
+                        "files: invalid target \"%s\"; it must be a path under bin, conf, docs or share, such as share/acme.txt"
+                                .formatted(target));
+            }
+            String source = optionalString(files, target).orElse("");
+            if (source.isEmpty()
+                    || source.contains("\0")
+                    || Files.notExists(directory.resolve(source))) {
+                throw new PackagingException(
+                        "files: the source \"%s\" of %s does not exist".formatted(source, target));
+            }
+            sourcesByTarget.put(target, directory.resolve(source));
+        }
+        return sourcesByTarget;
+    }
+
+    private static List<String> jvmOptions(List<String> options) {
+        for (String option : options) {
+            if (!option.startsWith("-")) {
+                throw new PackagingException(
+                        "jvm-options: \"%s\" must start with a dash; join a value to its option with ="
+                                .formatted(option));
+            }
+            if (option.matches("-Xmx.*|-XX:(MaxHeapSize|MaxRAM).*")) {
+                throw new PackagingException(
+                        "jvm-options: %s would conflict with the memory limit; give memory-limit a default instead"
+                                .formatted(option));
+            }
+        }
+        return options;
+    }
+
+    private static String documentationUrl(String url) {
+        if (url.matches("https?://[\\w.:/%~-]++")) return url.endsWith("/") ? url : url + "/";
+        throw new PackagingException(
+                "invalid documentation-url \"%s\"; it must look like https://docs.acme.example/store"
+                        .formatted(url));
+    }
+
     private static List<DistributionConfig.Default> defaults(Map<?, ?> flags) {
         List<DistributionConfig.Default> defaults = new ArrayList<>();
         for (Object key : flags.keySet()) {
@@ -210,7 +283,7 @@ record Recipe(
         throw new PackagingException(description + " must be a mapping of \"name: value\" entries");
     }
 
-    private static Optional<String> optionalString(Map<?, ?> yaml, String key) {
+    static Optional<String> optionalString(Map<?, ?> yaml, String key) {
         return Optional.ofNullable(yaml.get(key)).map(value -> requireSingleLine(key, value));
     }
 

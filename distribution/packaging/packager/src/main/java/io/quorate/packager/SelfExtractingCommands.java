@@ -38,7 +38,7 @@ final class SelfExtractingCommands {
         FileTrees.setMode(server, 0755);
         for (String command : staging.commands()) {
             Path link = directory.resolve(command);
-            if (!link.equals(server)) Files.createLink(link, server);
+            if (command.matches("etcdctl|etcdutl")) Files.createLink(link, server);
         }
         Files.copy(staging.home().resolve("LICENSE"), directory.resolve("LICENSE"));
         return directory;

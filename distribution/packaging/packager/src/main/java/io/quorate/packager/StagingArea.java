@@ -29,10 +29,14 @@ record StagingArea(Recipe recipe, Path workDirectory) {
         return recipe.name() + "-" + recipe.version();
     }
 
-    /** Returns those of etcd's commands that the distribution includes. */
+    /** Returns the server and its tools that the distribution includes, and the added commands. */
     List<String> commands() {
-        return Stream.of("etcd", "etcdctl", "etcdutl")
-                .filter(command -> Files.exists(home().resolve("bin").resolve(command)))
+        Stream<String> added =
+                recipe.files().keySet().stream()
+                        .filter(target -> target.matches("bin/[^/]+"))
+                        .map(target -> target.substring("bin/".length()));
+        return Stream.concat(recipe.identity().commands().stream(), added)
+                .filter(command -> Files.isRegularFile(home().resolve("bin").resolve(command)))
                 .toList();
     }
 }

@@ -1,3 +1,3 @@
-# The data directory and the etcd user are kept.
-rm -rf /var/cache/etcd/quorate
+# The data directory and the service's user are kept.
+rm -rf /var/cache/@directory@/quorate
 [ ! -d /run/systemd/system ] || systemctl daemon-reload

@@ -1,2 +1,2 @@
-[ ! -d /run/systemd/system ] || systemctl stop etcd.service etcd-aot.service
-systemctl --no-reload disable etcd.service 2>/dev/null || true
+[ ! -d /run/systemd/system ] || systemctl stop @unit@.service @unit@-aot.service
+systemctl --no-reload disable @unit@.service 2>/dev/null || true

@@ -17,7 +17,7 @@ Packager: @support@
 AutoReqProv: no
 Requires: coreutils, findutils, sed, libc.so.6()(64bit), libstdc++.so.6()(64bit), libz.so.1()(64bit)
 Requires: /usr/sbin/useradd
-Conflicts: etcd
+@conflicts@
 
 %description
 The server and its tools, with a bundled Java runtime.
@@ -42,6 +42,6 @@ cp --archive --link "%{payload}/." "%{buildroot}"
 %defattr(-,root,root,-)
 /opt/@name@
 /usr/bin/*
-/usr/lib/systemd/system/etcd*.service
-%dir /etc/etcd
-%config(noreplace) /etc/etcd/etcd.conf
+/usr/lib/systemd/system/@unit@*.service
+%dir /etc/@directory@
+%config(noreplace) @config-file@

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.api.common.Product;
 import io.quorate.cli.system.DistributionConfig;
 
 import org.junit.jupiter.api.Test;
@@ -80,6 +81,49 @@ class RecipeTest {
         assertEquals(
                 file + " is not UTF-8 text; save it as UTF-8",
                 assertThrows(PackagingException.class, () -> Recipe.read(file, "1")).getMessage());
+    }
+
+    @Test
+    void otherNamesAreDerivedFromTheServers() throws IOException {
+        assertEquals(
+                new Product(
+                        "acme",
+                        "0.7.0",
+                        "store",
+                        "storectl",
+                        "storeutl",
+                        "store",
+                        "keeper",
+                        "store",
+                        3379,
+                        2380),
+                readRecipe(
+                                "{name: acme, names: {server: store, user: keeper}, ports: {client: 3379}}")
+                        .identity());
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            textBlock =
+                    """
+                    names: {client: acmectl} | needs the key server
+                    names: {server: acme, usr: a} | did you mean
+                    names: {server: 'a;b'} | invalid server
+                    names: {server: acme, directory: etcd} | a name of your own
+                    names: {server: acme, client: acme} | must differ
+                    ports: {client: 2380} | invalid client port
+                    ports: {client: 3000, peer: 3000} | must differ
+                    files: {../x: recipe.yml} | invalid target
+                    files: {bin/../lib/x.jar: recipe.yml} | invalid target
+                    files: {share/a.md: absent.md} | does not exist
+                    jvm-options: [-Xmx1g] | memory limit
+                    documentation-url: 'docs #x' | invalid documentation-url
+                    """)
+    void invalidNamesPortsFilesAndOptionsAreRejected(String line, String message) {
+        var failure =
+                assertThrows(PackagingException.class, () -> readRecipe("name: acme\n" + line));
+        assertTrue(failure.getMessage().contains(message), failure::getMessage);
     }
 
     private Recipe readRecipe(String yaml) throws IOException {

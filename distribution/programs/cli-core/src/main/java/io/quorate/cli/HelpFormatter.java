@@ -139,7 +139,7 @@ final class HelpFormatter {
         if (flag.type().isZeroValue(flag.defaultValue())) return "";
         return switch (flag.type()) {
             case STRING -> " (default " + GoFormat.quote(flag.defaultValue()) + ")";
-            case STRINGS -> " (default [" + flag.defaultValue() + "])";
+            case STRINGS, STRING_ARRAY -> " (default [" + flag.defaultValue() + "])";
             case BOOL, INT, UINT, DURATION -> " (default " + flag.defaultValue() + ")";
         };
     }

@@ -2,6 +2,7 @@ package io.quorate.cli;
 
 import io.quorate.api.common.GoFormat;
 import io.quorate.api.common.Latin1Strings;
+import io.quorate.api.common.Product;
 import io.quorate.cli.flag.Flag;
 import io.quorate.cli.flag.FlagSet;
 import io.quorate.cli.flag.FlagValues;
@@ -218,10 +219,11 @@ public final class Program {
     private void printHelp(CommandPath path) {
         terminal.print(
                 Latin1Strings.encodeUtf8(
-                        dialect.helpIncludesDescription()
-                                ? helpFormatter.help(path)
-                                : helpFormatter.usage(path)));
-        if (!helpFooter.isEmpty()) terminal.println(helpFooter);
+                        Product.CURRENT.renameHelp(
+                                dialect.helpIncludesDescription()
+                                        ? helpFormatter.help(path)
+                                        : helpFormatter.usage(path))));
+        if (!helpFooter.isEmpty()) terminal.println(Product.CURRENT.rename(helpFooter));
     }
 
     private void runHelpCommand(Invocation invocation) {
@@ -239,7 +241,7 @@ public final class Program {
 
     /** Formats the help lines of flags, as {@code etcdctl options} prints them. */
     public static String flagUsages(List<Flag> flags) {
-        return HelpFormatter.flagUsages(flags);
+        return Product.CURRENT.renameHelp(HelpFormatter.flagUsages(flags));
     }
 
     /**

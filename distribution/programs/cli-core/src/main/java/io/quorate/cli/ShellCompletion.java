@@ -154,7 +154,7 @@ final class ShellCompletion {
                         .filter(flag -> !flag.hidden())
                         .sorted(Comparator.comparing(Flag::name))
                         .toList()) {
-            if (values.isSet(flag.name()) && flag.type() != FlagType.STRINGS) continue;
+            if (values.isSet(flag.name()) && !flag.type().isList()) continue;
             if (("--" + flag.name()).startsWith(partialArg)) {
                 candidates.add("--" + flag.name() + "\t" + flag.usage());
             }

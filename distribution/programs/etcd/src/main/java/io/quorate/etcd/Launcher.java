@@ -12,6 +12,7 @@ import static io.quorate.engine.settings.PolicySettings.ENABLE_CONSOLE;
 
 import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.MemberUrl;
+import io.quorate.api.common.Product;
 import io.quorate.api.common.Redaction;
 import io.quorate.api.optional.OptionalModules;
 import io.quorate.api.tls.CipherWarmup;
@@ -118,6 +119,10 @@ public final class Launcher {
                     return new PluginsCommand(home, new Terminal(System.in, out, err))
                             .run(arguments);
                 }
+                case "check" -> {
+                    return new CheckCommand(environment, home, log, out, err)
+                            .run(arguments.subList(1, arguments.size()));
+                }
                 case "init", "join", "leave" -> {
                     return new SetupCommands(home, environment, new Terminal(System.in, out, err))
                             .run(arguments);
@@ -137,7 +142,7 @@ public final class Launcher {
                             this::installCryptography,
                             this::notifySystemd);
         } catch (ConfigException e) {
-            err.println(e.getMessage());
+            err.println(Product.CURRENT.rename(String.valueOf(e.getMessage())));
             return EXIT_FAILURE;
         }
     }
@@ -160,13 +165,15 @@ public final class Launcher {
             parsedArguments = CommandLine.parse(arguments).withDefaults(defaults);
         } catch (UsageException e) {
             err.println(Redaction.maskUrlCredentials(e.getMessage()));
-            err.println(HelpText.USAGE);
+            err.println(Product.CURRENT.renameAll(HelpText.USAGE));
             return EXIT_USAGE;
         }
         if (parsedArguments.helpRequested()) {
             return printToStdout(distribution -> {
-                err.println(HelpText.USAGE);
-                return HelpText.formatFlags(distribution);
+                err.println(Product.CURRENT.renameAll(HelpText.USAGE));
+                return Product.CURRENT
+                        .renameAll(HelpText.formatFlags(distribution))
+                        .replace("(Quorate):", "(" + Product.CURRENT.title() + "):");
             });
         }
         if (parsedArguments.positional().isEmpty() && parsedArguments.values().get(VERSION)) {
@@ -181,7 +188,7 @@ public final class Launcher {
             out.flush();
             return EXIT_OK;
         } catch (ConfigException e) {
-            err.println(e.getMessage());
+            err.println(Product.CURRENT.rename(String.valueOf(e.getMessage())));
             return EXIT_FAILURE;
         }
     }
@@ -193,7 +200,7 @@ public final class Launcher {
                     new ConfigLoader(environment, home, log, false)
                             .load(arguments, parsedArguments);
             logArguments(arguments);
-            DistributionDefaults.read(home).product().ifPresent(this::logProduct);
+            if (!Product.CURRENT.equals(Product.STANDARD)) logProduct(Product.CURRENT);
             return Optional.of(config);
         } catch (ShadowedVariableException e) {
             log.fatal(String.valueOf(e.getMessage()), "environment-variable", e.variableName);
@@ -204,11 +211,11 @@ public final class Launcher {
         return Optional.empty();
     }
 
-    private void logProduct(DistributionConfig.Product product) {
+    private void logProduct(Product product) {
         log.info(
                 "starting custom distribution",
                 "product",
-                product.name(),
+                product.title(),
                 "product-version",
                 product.version());
     }

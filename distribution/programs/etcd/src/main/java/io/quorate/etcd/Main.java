@@ -1,5 +1,6 @@
 package io.quorate.etcd;
 
+import io.quorate.api.common.Product;
 import io.quorate.api.tls.NetworkDefaults;
 import io.quorate.cli.system.ProcessName;
 import io.quorate.engine.server.EtcdServer;
@@ -16,7 +17,7 @@ public final class Main {
 
     /** Runs the command and exits with the same status codes as etcd. */
     public static void main(String[] arguments) {
-        ProcessName.set("etcd");
+        ProcessName.set(Product.CURRENT.server());
         NetworkDefaults.apply();
         JulConfig.install();
         // Load classes while flags are parsed and storage opens, unless a subcommand is given.

@@ -178,7 +178,9 @@ final class BackupsCommands {
             printer.print(summary, file);
             return;
         }
-        RestoredMember member = SnapshotCommands.restoredMember(flags, installation);
+        RestoredMember member =
+                OfflineErrors.callAndTranslate(
+                        () -> SnapshotCommands.restoredMember(invocation, installation));
         Replay.Summary summary =
                 run(invocation, (backups, progress) -> backups.restore(target, member, progress));
         printer.print(summary, member.dataDir());

@@ -1,5 +1,6 @@
 package io.quorate.etcdutl;
 
+import io.quorate.api.common.Product;
 import io.quorate.cli.Action;
 import io.quorate.cli.CliDialect;
 import io.quorate.cli.Command;
@@ -35,17 +36,18 @@ final class Etcdutl {
     Etcdutl(Terminal terminal, Map<String, String> environment, Installation installation) {
         Command root =
                 Command.parent(
-                                "etcdutl",
+                                Product.CURRENT.offlineTool(),
                                 "An administrative command line tool for etcd3.",
                                 "",
                                 BackupCommand.command(installation),
                                 BackupsCommands.command(installation),
-                                CompletionScript.command("etcdutl"),
+                                CompletionScript.command(Product.CURRENT.offlineTool()),
                                 DefragCommand.command(installation),
                                 HashKvCommand.command(installation),
                                 MigrateCommand.command(installation),
                                 RollbackCommand.command(installation),
                                 SnapshotCommands.command(installation),
+                                SupportArchiveCommand.command(installation),
                                 Command.leaf(
                                         "version",
                                         "Prints the version of etcdutl",
@@ -104,7 +106,7 @@ final class Etcdutl {
     }
 
     private static void printVersion(Terminal terminal) {
-        terminal.println("etcdutl version: " + ServerVersion.ETCD);
+        terminal.println(Product.CURRENT.offlineTool() + " version: " + ServerVersion.ETCD);
         int end = ServerVersion.ETCD.lastIndexOf('.');
         terminal.println("API version: " + ServerVersion.ETCD.substring(0, end));
     }

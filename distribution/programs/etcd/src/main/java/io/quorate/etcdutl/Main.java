@@ -1,5 +1,6 @@
 package io.quorate.etcdutl;
 
+import io.quorate.api.common.Product;
 import io.quorate.api.tls.NetworkDefaults;
 import io.quorate.cli.Program;
 import io.quorate.cli.system.DistributionConfig;
@@ -22,7 +23,7 @@ public final class Main {
      * @param arguments the arguments after the program name
      */
     public static void main(String[] arguments) {
-        ProcessName.set("etcdutl");
+        ProcessName.set(Product.CURRENT.offlineTool());
         NetworkDefaults.apply();
         JulConfig.install();
         Optional<Path> home = Optional.ofNullable(System.getProperty("quorate.home")).map(Path::of);

@@ -1,6 +1,7 @@
 package io.quorate.etcdutl;
 
 import io.quorate.api.common.Latin1Strings;
+import io.quorate.api.common.Product;
 import io.quorate.cli.Command;
 import io.quorate.cli.Invocation;
 import io.quorate.cli.flag.Flag;
@@ -9,6 +10,8 @@ import io.quorate.cli.flag.FlagValues;
 import io.quorate.cli.terminal.ExitException;
 import io.quorate.engine.formats.bbolt.BoltFile;
 import io.quorate.engine.formats.bbolt.SnapshotStatus;
+import io.quorate.engine.server.config.ServerConfig;
+import io.quorate.engine.server.offline.RestoredCluster;
 import io.quorate.engine.server.offline.RestoredMember;
 import io.quorate.engine.server.offline.SnapshotRestore;
 
@@ -43,6 +46,8 @@ final class SnapshotCommands {
                     INITIAL_CLUSTER_TOKEN,
                     PEER_URLS,
                     NAME,
+                    "discovery-plugin",
+                    DiscoveryFlags.SETTING.name(),
                     BUMP_REVISION,
                     MARK_COMPACTED);
 
@@ -111,6 +116,8 @@ final class SnapshotCommands {
                         "Mark the latest revision after restore as the point of scheduled"
                                 + " compaction (required if --bump-revision > 0, disallowed"
                                 + " otherwise)"),
+                DiscoveryFlags.pluginFlag(installation),
+                DiscoveryFlags.SETTING,
                 StorageFlags.logPluginFlag(installation),
                 StorageFlags.statePluginFlag(installation),
                 StorageFlags.decoratorFlag(installation),
@@ -132,29 +139,27 @@ final class SnapshotCommands {
     private static void restore(Invocation invocation, Installation installation) {
         FlagValues flags = invocation.flags();
         String name = invocation.requireArgument("snapshot restore requires exactly one argument");
-        var request =
-                new SnapshotRestore.Request(
-                        toPath(name),
-                        flags.getBoolean(SKIP_HASH_CHECK),
-                        restoredMember(flags, installation));
         ConsoleLog log =
                 new ConsoleLog(invocation.terminal(), Clock.systemUTC(), "snapshot/restore");
-        StorageFlags.checkPlugins(invocation, installation);
         OfflineErrors.runAndTranslate(
                 "open",
-                () ->
-                        SnapshotRestore.run(request, log)
-                                .ifPresent(warning ->
-                                        invocation
-                                                .terminal()
-                                                .printlnErr(
-                                                        "Warning: "
-                                                                + Latin1Strings.encodeUtf8(
-                                                                        warning))));
+                () -> {
+                    var request =
+                            new SnapshotRestore.Request(
+                                    toPath(name),
+                                    flags.getBoolean(SKIP_HASH_CHECK),
+                                    restoredMember(invocation, installation));
+                    Optional<String> warning = SnapshotRestore.run(request, log);
+                    if (warning.isEmpty()) return;
+                    invocation
+                            .terminal()
+                            .printlnErr("Warning: " + Latin1Strings.encodeUtf8(warning.get()));
+                });
     }
 
-    /** Returns the member that the flags of {@link #restoreFlags} describe. */
-    static RestoredMember restoredMember(FlagValues flags, Installation installation) {
+    /** Returns the member that the flags of {@link #restoreFlags} describe. Discovery may block. */
+    static RestoredMember restoredMember(Invocation invocation, Installation installation) {
+        FlagValues flags = invocation.flags();
         long revisionBump = flags.getLong(BUMP_REVISION);
         if ((revisionBump != 0) != flags.getBoolean(MARK_COMPACTED)) {
             throw ExitException.badArguments("--mark-compacted required if --revision-bump > 0");
@@ -165,15 +170,18 @@ final class SnapshotCommands {
         }
         String name = stringFlag(flags, NAME);
         String dataDir = stringFlag(flags, DATA_DIR);
+        StorageFlags.checkPlugins(invocation, installation);
+        ServerConfig.Storage storage = StorageFlags.forNewData(flags, installation);
+        RestoredCluster cluster = DiscoveryFlags.resolve(flags, installation, storage.plugins());
         return new RestoredMember(
                 flags.isSet(BUMP_REVISION) ? OptionalLong.of(revisionBump) : OptionalLong.empty(),
-                name,
-                stringFlag(flags, PEER_URLS),
-                stringFlag(flags, INITIAL_CLUSTER),
-                stringFlag(flags, INITIAL_CLUSTER_TOKEN),
-                Path.of(dataDir.isEmpty() ? name + ".etcd" : dataDir),
+                cluster.localName(),
+                cluster.localPeerUrls(),
+                cluster.initialCluster(),
+                cluster.token(),
+                Path.of(dataDir.isEmpty() ? Product.CURRENT.defaultDataDir(name) : dataDir),
                 optionalPath(flags, WAL_DIR),
-                StorageFlags.forNewData(flags, installation));
+                storage);
     }
 
     static String stringFlag(FlagValues flags, String name) {

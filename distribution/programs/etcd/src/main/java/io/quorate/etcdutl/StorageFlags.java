@@ -1,6 +1,7 @@
 package io.quorate.etcdutl;
 
 import io.quorate.api.common.Latin1Strings;
+import io.quorate.api.common.Product;
 import io.quorate.cli.Invocation;
 import io.quorate.cli.flag.Flag;
 import io.quorate.cli.flag.FlagType;
@@ -202,18 +203,18 @@ final class StorageFlags {
 
     private static void checkPlugins(
             Optional<Path> plugins, Invocation invocation, Installation installation) {
-        var guard = new RootGuard("etcdutl", installation.home(), invocation);
+        var guard = new RootGuard(Product.CURRENT.offlineTool(), installation.home(), invocation);
         plugins.ifPresent(directory -> OfflineErrors.runCheck(() -> guard.checkPlugins(directory)));
     }
 
     /** Exits if root would open another user's member, or run another user's plugins. */
     static void checkOwner(MemberLayout member, Invocation invocation, Installation installation) {
-        var guard = new RootGuard("etcdutl", installation.home(), invocation);
+        var guard = new RootGuard(Product.CURRENT.offlineTool(), installation.home(), invocation);
         OfflineErrors.runCheck(() -> guard.checkMember(member));
         checkPlugins(invocation, installation);
     }
 
-    private static Optional<Path> pluginsDirectory(FlagValues flags, Installation installation) {
+    static Optional<Path> pluginsDirectory(FlagValues flags, Installation installation) {
         return flags.isSet(PLUGINS_DIR.name())
                 ? Optional.of(
                         Path.of(Latin1Strings.decodeUtf8(flags.getString(PLUGINS_DIR.name()))))

@@ -1,9 +1,15 @@
 package io.quorate.plugins;
 
 import io.quorate.api.common.JsonWriter;
+import io.quorate.engine.server.plugin.DeclaredSettings;
+import io.quorate.engine.server.plugin.PluginRegistry;
 import io.quorate.engine.server.plugin.PluginRegistry.PluginInfo;
+import io.quorate.engine.settings.Setting;
+import io.quorate.spi.plugin.Settings.Definition;
 
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /** Formats the output of {@code etcd plugins}. */
 final class PluginListFormat {
@@ -34,7 +40,41 @@ final class PluginListFormat {
 
     /** Returns one line per plugin, in aligned columns. */
     static String formatColumns(List<PluginInfo> plugins) {
-        List<List<String>> rows = plugins.stream().map(PluginListFormat::row).toList();
+        return align(plugins.stream().map(PluginListFormat::row).toList());
+    }
+
+    /**
+     * Returns one line per setting: its flag, its key, its default and its valid values.
+     *
+     * @param name the only plugin to list; empty for all
+     */
+    static String formatSettings(PluginRegistry plugins, String name) {
+        List<List<String>> rows = new ArrayList<>();
+        rows.add(List.of("FLAG", "SETTING", "DEFAULT", "VALUES"));
+        for (Setting<?> flag : plugins.settingsFlags()) {
+            for (DeclaredSettings declared :
+                    name.isEmpty()
+                            ? plugins.declaredSettings(flag)
+                            : plugins.declaredSettings(flag, name)) {
+                Optional<List<Definition>> definitions = declared.definitions();
+                String prefix = declared.keyPrefix();
+                if (definitions.isEmpty()) {
+                    rows.add(List.of(flag.toString(), prefix + "*", "", "not declared"));
+                }
+                for (Definition each : definitions.orElse(List.of())) {
+                    rows.add(
+                            List.of(
+                                    flag.toString(),
+                                    prefix + each.key(),
+                                    each.defaultValue(),
+                                    each.range()));
+                }
+            }
+        }
+        return align(rows);
+    }
+
+    private static String align(List<List<String>> rows) {
         StringBuilder text = new StringBuilder();
         for (List<String> row : rows) {
             for (int column = 0; column < row.size() - 1; column++) {

@@ -2,6 +2,7 @@ package io.quorate.plugins;
 
 import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.Latin1Strings;
+import io.quorate.api.common.Product;
 import io.quorate.api.common.Redaction;
 import io.quorate.api.tls.ClientSslContexts;
 import io.quorate.cli.Action;
@@ -28,8 +29,8 @@ import java.util.Optional;
 import javax.net.ssl.SSLContext;
 
 /**
- * The {@code etcd plugins} command and its subcommands {@code install}, {@code remove} and {@code
- * verify}.
+ * The {@code etcd plugins} command and its subcommands {@code install}, {@code remove}, {@code
+ * settings} and {@code verify}.
  */
 public final class PluginsCommand {
     private static final Flag DIRECTORY_FLAG =
@@ -103,6 +104,10 @@ public final class PluginsCommand {
                                         "Removes an installed plugin",
                                         withErrorReporting(this::remove)),
                                 Command.leaf(
+                                        "settings [name]",
+                                        "Lists the settings that the plugins declare",
+                                        withErrorReporting(this::listSettings)),
+                                Command.leaf(
                                         "verify [name]",
                                         "Verifies installed plugins against their checksums",
                                         withErrorReporting(this::verify))),
@@ -110,7 +115,8 @@ public final class PluginsCommand {
                         Optional.of(withErrorReporting(this::list)));
         Program program =
                 new Program(
-                        Command.parent("etcd", "The etcd server", "", pluginsCommand),
+                        Command.parent(
+                                Product.CURRENT.server(), "The etcd server", "", pluginsCommand),
                         List.of(),
                         "",
                         new CliDialect(true, false, true),
@@ -161,7 +167,7 @@ public final class PluginsCommand {
                         ? home.orElseThrow(() -> new ConfigException("--plugins-dir is required"))
                                 .resolve("plugins")
                         : Path.of(Latin1Strings.decodeUtf8(explicitDirectory));
-        new RootGuard("etcd", home, invocation).checkPlugins(directory);
+        new RootGuard(Product.CURRENT.server(), home, invocation).checkPlugins(directory);
         return directory;
     }
 
@@ -170,7 +176,7 @@ public final class PluginsCommand {
             throw new ConfigException(
                     "unknown plugins command \""
                             + Latin1Strings.decodeUtf8(invocation.arguments().getFirst())
-                            + "\"; use install, remove or verify");
+                            + "\"; use install, remove, settings or verify");
         }
         List<PluginInfo> plugins = PluginRegistry.load(directoryToList(invocation)).list();
         String text =
@@ -180,6 +186,13 @@ public final class PluginsCommand {
                     default -> throw new ConfigException("--write-out must be simple or json");
                 };
         terminal.print(Latin1Strings.encodeUtf8(text));
+    }
+
+    private void listSettings(Invocation invocation) throws IOException {
+        String name = invocation.arguments().isEmpty() ? "" : singleArgument(invocation);
+        PluginRegistry plugins = PluginRegistry.load(directoryToList(invocation));
+        if (!name.isEmpty()) plugins.requireInstalled(List.of(name));
+        terminal.print(Latin1Strings.encodeUtf8(PluginListFormat.formatSettings(plugins, name)));
     }
 
     /**

@@ -1,10 +1,13 @@
 package io.quorate.setup;
 
+import static io.quorate.server.config.EnvironmentVariables.variableName;
+
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.DurableFiles;
 import io.quorate.api.common.TextFiles;
+import io.quorate.engine.settings.Setting;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -51,6 +54,14 @@ final class EnvironmentFile {
 
     Optional<String> get(String name) {
         return Optional.ofNullable(variables().get(name));
+    }
+
+    Optional<String> get(Setting<?> setting) {
+        return get(variableName(setting));
+    }
+
+    void set(Setting<?> setting, Object value) {
+        set(variableName(setting), value);
     }
 
     /** Replaces the assignments of a variable with one at the end. */

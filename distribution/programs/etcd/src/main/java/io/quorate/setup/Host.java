@@ -1,16 +1,39 @@
 package io.quorate.setup;
 
+import static io.quorate.engine.settings.ClusteringSettings.ADVERTISE_CLIENT_URLS;
+import static io.quorate.engine.settings.ClusteringSettings.AUTO_COMPACTION_MODE;
+import static io.quorate.engine.settings.ClusteringSettings.AUTO_COMPACTION_RETENTION;
+import static io.quorate.engine.settings.ClusteringSettings.INITIAL_ADVERTISE_PEER_URLS;
+import static io.quorate.engine.settings.ClusteringSettings.INITIAL_CLUSTER;
+import static io.quorate.engine.settings.ClusteringSettings.INITIAL_CLUSTER_STATE;
+import static io.quorate.engine.settings.ClusteringSettings.INITIAL_CLUSTER_TOKEN;
+import static io.quorate.engine.settings.FeatureSettings.MAX_LEARNERS;
+import static io.quorate.engine.settings.MemberSettings.DATA_DIR;
+import static io.quorate.engine.settings.MemberSettings.LISTEN_CLIENT_URLS;
+import static io.quorate.engine.settings.MemberSettings.LISTEN_PEER_URLS;
+import static io.quorate.engine.settings.MemberSettings.NAME;
+import static io.quorate.engine.settings.PluginSettings.MEMBERSHIP_SECRET_FILE;
+import static io.quorate.engine.settings.PluginSettings.PROMOTE_LEARNERS;
+import static io.quorate.engine.settings.SecuritySettings.CA_KEY_FILE;
+import static io.quorate.engine.settings.SecuritySettings.CERT_FILE;
+import static io.quorate.engine.settings.SecuritySettings.CLIENT_CERT_AUTH;
+import static io.quorate.engine.settings.SecuritySettings.KEY_FILE;
+import static io.quorate.engine.settings.SecuritySettings.TRUSTED_CA_FILE;
+import static io.quorate.server.config.EnvironmentVariables.variableName;
+
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.DurableFiles;
 import io.quorate.api.common.MemberUrl;
 import io.quorate.api.common.Platform;
+import io.quorate.api.common.Product;
 import io.quorate.api.common.TextFiles;
 import io.quorate.api.tls.CertificateAuthority;
 import io.quorate.api.tls.CredentialsDirectory;
 import io.quorate.engine.server.storage.DataDirectory;
 import io.quorate.engine.server.storage.MemberLayout;
+import io.quorate.engine.settings.Setting;
 
 import org.jspecify.annotations.Nullable;
 
@@ -40,16 +63,11 @@ import java.util.regex.Pattern;
  * </pre>
  */
 final class Host implements AutoCloseable {
-    /** Only {@code etcd init} sets it. It gives each cluster another ID, and is no secret. */
-    static final String CLUSTER_TOKEN = "ETCD_INITIAL_CLUSTER_TOKEN";
-
-    private static final String CA_KEY = "ETCD_CA_KEY_FILE";
-    private static final String DATA_DIR = "ETCD_DATA_DIR";
-
     /** The variables with which someone has configured a member in another way. */
     private static final Pattern CLUSTER_VARIABLE =
             Pattern.compile(
-                    "ETCD_(NAME|CONFIG_FILE|WAL_DIR|AUTO_TLS|(INITIAL|DISCOVERY|PEER|MEMBERSHIP).*|(LISTEN|ADVERTISE)_(CLIENT|PEER)_URLS|(CERT|KEY|TRUSTED_CA)_FILE)");
+                    Product.CURRENT.serverPrefix()
+                            + "_(NAME|CONFIG_FILE|WAL_DIR|AUTO_TLS|(INITIAL|DISCOVERY|PEER|MEMBERSHIP).*|(LISTEN|ADVERTISE)_(CLIENT|PEER)_URLS|(CERT|KEY|TRUSTED_CA)_FILE)");
 
     private final Path home;
     private final Path directory;
@@ -80,7 +98,9 @@ final class Host implements AutoCloseable {
                         ? SystemdService.CONFIG_DIRECTORY
                         : chosenDirectory
                                 .orElseGet(() ->
-                                        Path.of(environment.getOrDefault("HOME", "."), ".etcd"))
+                                        Path.of(
+                                                environment.getOrDefault("HOME", "."),
+                                                "." + Product.CURRENT.directory()))
                                 .toAbsolutePath()
                                 .normalize();
         if (service.isPresent()) service.get().check();
@@ -91,13 +111,15 @@ final class Host implements AutoCloseable {
         requireNoOtherMember(inherited, SystemdService.DEFAULTS_FILE);
         EnvironmentFile current =
                 EnvironmentFile.read(
-                        Files.exists(configFile()) ? configFile() : home.resolve("conf/etcd.conf"));
-        isComplete = current.get(CA_KEY).isPresent();
+                        Files.exists(configFile())
+                                ? configFile()
+                                : home.resolve("conf").resolve(Product.CURRENT.configFileName()));
+        isComplete = current.get(CA_KEY_FILE).isPresent();
         if (!isComplete) requireNoOtherMember(current.variables(), configFile());
         // Until there is data, a repeated command may choose other settings.
         EnvironmentFile pending = EnvironmentFile.read(pendingFile());
-        boolean isFounding = !isComplete && pending.get(CLUSTER_TOKEN).isPresent();
-        isJoining = !isComplete && !isFounding && pending.get(CA_KEY).isPresent();
+        boolean isFounding = !isComplete && pending.get(INITIAL_CLUSTER_TOKEN).isPresent();
+        isJoining = !isComplete && !isFounding && pending.get(CA_KEY_FILE).isPresent();
         settings = isFounding && hasData(current) ? pending : current;
         if (!isConfigured() && hasData()) {
             throw new ConfigException(
@@ -125,11 +147,11 @@ final class Host implements AutoCloseable {
     }
 
     Path configFile() {
-        return directory.resolve("etcd.conf");
+        return directory.resolve(Product.CURRENT.configFileName());
     }
 
     private Path pendingFile() {
-        return directory.resolve("etcd.conf.new");
+        return directory.resolve(Product.CURRENT.configFileName() + ".new");
     }
 
     Path secretsDirectory() {
@@ -137,18 +159,18 @@ final class Host implements AutoCloseable {
     }
 
     private Path secretFile() {
-        return pathOf("ETCD_MEMBERSHIP_SECRET_FILE", "membership.secret");
+        return pathOf(MEMBERSHIP_SECRET_FILE, "membership.secret");
     }
 
     private Path caFile() {
-        return pathOf("ETCD_TRUSTED_CA_FILE", "ca.pem");
+        return pathOf(TRUSTED_CA_FILE, "ca.pem");
     }
 
     private Path caKeyFile() {
-        return pathOf(CA_KEY, "ca.key");
+        return pathOf(CA_KEY_FILE, "ca.key");
     }
 
-    private Path pathOf(String variable, String defaultName) {
+    private Path pathOf(Setting<?> variable, String defaultName) {
         return settings.get(variable).map(Path::of).orElse(secretsDirectory().resolve(defaultName));
     }
 
@@ -162,7 +184,7 @@ final class Host implements AutoCloseable {
 
     private Path dataDirectory(EnvironmentFile file) {
         return file.get(DATA_DIR)
-                .or(() -> Optional.ofNullable(inherited.get(DATA_DIR)))
+                .or(() -> Optional.ofNullable(inherited.get(variableName(DATA_DIR))))
                 .map(Path::of)
                 .orElse(
                         service.isPresent()
@@ -182,7 +204,7 @@ final class Host implements AutoCloseable {
 
     /** Returns whether the member's settings are fixed. */
     boolean isConfigured() {
-        return settings.get(CA_KEY).isPresent();
+        return settings.get(CA_KEY_FILE).isPresent();
     }
 
     /** Returns whether a command has finished the configuration. */
@@ -207,62 +229,64 @@ final class Host implements AutoCloseable {
         return variables;
     }
 
-    String variable(String name) {
+    String variable(Setting<?> name) {
         return settings.get(name)
                 .orElseThrow(() ->
-                        new ConfigException("%s lacks %s; add it".formatted(configFile(), name)));
+                        new ConfigException(
+                                "%s lacks %s; add it".formatted(configFile(), variableName(name))));
     }
 
-    MemberUrl url(String variable) {
+    MemberUrl url(Setting<?> variable) {
         return MemberUrl.parseList(variable(variable)).getFirst();
     }
 
     MemberUrl peerUrl() {
-        return url("ETCD_INITIAL_ADVERTISE_PEER_URLS");
+        return url(INITIAL_ADVERTISE_PEER_URLS);
     }
 
     MemberUrl clientUrl() {
-        return url("ETCD_ADVERTISE_CLIENT_URLS");
+        return url(ADVERTISE_CLIENT_URLS);
     }
 
     /** Chooses the settings of a new member, without writing them. */
     void configure(HostAddress address) {
         settings.addComment(
-                "From \"etcd init\" or \"etcd join\". docs/reference/flags.md explains each variable.");
-        settings.set("ETCD_NAME", address.memberName());
+                Product.CURRENT.rename(
+                        "From \"etcd init\" or \"etcd join\". docs/reference/flags.md explains each variable."));
+        settings.set(NAME, address.memberName());
         settings.set(DATA_DIR, dataDirectory());
-        settings.set("ETCD_LISTEN_CLIENT_URLS", address.listenClientUrl());
-        settings.set("ETCD_ADVERTISE_CLIENT_URLS", address.clientUrl());
-        settings.set("ETCD_LISTEN_PEER_URLS", address.listenPeerUrl());
-        settings.set("ETCD_INITIAL_ADVERTISE_PEER_URLS", address.peerUrl());
-        settings.set("ETCD_MEMBERSHIP_SECRET_FILE", secretFile());
-        settings.set("ETCD_CLIENT_CERT_AUTH", true);
-        settings.set("ETCD_TRUSTED_CA_FILE", caFile());
-        settings.set(CA_KEY, caKeyFile());
+        settings.set(LISTEN_CLIENT_URLS, address.listenClientUrl());
+        settings.set(ADVERTISE_CLIENT_URLS, address.clientUrl());
+        settings.set(LISTEN_PEER_URLS, address.listenPeerUrl());
+        settings.set(INITIAL_ADVERTISE_PEER_URLS, address.peerUrl());
+        settings.set(MEMBERSHIP_SECRET_FILE, secretFile());
+        settings.set(CLIENT_CERT_AUTH, true);
+        settings.set(TRUSTED_CA_FILE, caFile());
+        settings.set(CA_KEY_FILE, caKeyFile());
         Path fixtures = MemberLayout.of(dataDirectory()).fixturesDir();
-        settings.set("ETCD_CERT_FILE", fixtures.resolve("server.pem"));
-        settings.set("ETCD_KEY_FILE", fixtures.resolve("server.key"));
-        if (!variables().containsKey("ETCD_AUTO_COMPACTION_RETENTION")) {
-            settings.set("ETCD_AUTO_COMPACTION_MODE", "bounded");
-            settings.set("ETCD_AUTO_COMPACTION_RETENTION", "1h");
+        settings.set(CERT_FILE, fixtures.resolve("server.pem"));
+        settings.set(KEY_FILE, fixtures.resolve("server.key"));
+        if (!variables().containsKey(variableName(AUTO_COMPACTION_RETENTION))) {
+            settings.set(AUTO_COMPACTION_MODE, "bounded");
+            settings.set(AUTO_COMPACTION_RETENTION, "1h");
         }
-        settings.set("ETCD_PROMOTE_LEARNERS", true);
-        settings.setIfAbsent("ETCD_MAX_LEARNERS", 8);
+        settings.set(PROMOTE_LEARNERS, true);
+        settings.setIfAbsent(variableName(MAX_LEARNERS), 8);
         if (environment.containsKey("JAVA_HOME") && Files.notExists(home.resolve("runtime"))) {
             settings.setIfAbsent("JAVA_HOME", System.getProperty("java.home"));
         }
         // A member that has lost its data must not found a new cluster.
-        settings.set("ETCD_INITIAL_CLUSTER_STATE", "existing");
-        settings.set("ETCD_INITIAL_CLUSTER", address.memberName() + "=" + address.peerUrl());
+        settings.set(INITIAL_CLUSTER_STATE, "existing");
+        settings.set(INITIAL_CLUSTER, address.memberName() + "=" + address.peerUrl());
     }
 
-    void set(String variable, String value) {
+    void set(Setting<?> variable, String value) {
         settings.set(variable, value);
     }
 
     /** Fails if the member's ports are in use. */
     void requireFreePorts() {
-        for (String variable : List.of("ETCD_LISTEN_CLIENT_URLS", "ETCD_LISTEN_PEER_URLS")) {
+        for (Setting<?> variable : List.of(LISTEN_CLIENT_URLS, LISTEN_PEER_URLS)) {
             MemberUrl url = url(variable);
             try (var socket = new ServerSocket()) {
                 socket.bind(url.address());
@@ -273,7 +297,7 @@ final class Host implements AutoCloseable {
                         e);
             }
         }
-        if (url("ETCD_LISTEN_CLIENT_URLS").isSameSocket(url("ETCD_LISTEN_PEER_URLS"))) {
+        if (url(LISTEN_CLIENT_URLS).isSameSocket(url(LISTEN_PEER_URLS))) {
             throw new ConfigException(
                     "the client port and the peer port are the same; choose two ports");
         }
@@ -301,7 +325,7 @@ final class Host implements AutoCloseable {
                         Set.of(StandardOpenOption.CREATE, StandardOpenOption.WRITE),
                         Platform.ownerOnlyFile());
         if (lock.tryLock() == null
-                || isComplete != EnvironmentFile.read(configFile()).get(CA_KEY).isPresent()) {
+                || isComplete != EnvironmentFile.read(configFile()).get(CA_KEY_FILE).isPresent()) {
             throw new ConfigException(
                     "another command is setting up %s; wait for it, and try again"
                             .formatted(directory));
@@ -363,8 +387,10 @@ final class Host implements AutoCloseable {
         boolean isDefault =
                 chosen.isPresent() ? Files.isSameFile(chosen.get(), own) : service.isPresent();
         return isDefault
-                ? "etcdctl"
-                : "etcdctl --credentials " + EnvironmentFile.quote(own.toString());
+                ? Product.CURRENT.client()
+                : Product.CURRENT.client()
+                        + " --credentials "
+                        + EnvironmentFile.quote(own.toString());
     }
 
     /** Returns the shell command that starts a member without a service. */
@@ -372,7 +398,8 @@ final class Host implements AutoCloseable {
         return "sh -ac '. \"$0\" && exec \"$1\"' %s %s"
                 .formatted(
                         EnvironmentFile.quote(configFile().toString()),
-                        EnvironmentFile.quote(home.resolve("bin/etcd").toString()));
+                        EnvironmentFile.quote(
+                                home.resolve("bin").resolve(Product.CURRENT.server()).toString()));
     }
 
     @Override

@@ -4,6 +4,7 @@ import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.HostLookup;
 import io.quorate.api.common.IpLiteral;
 import io.quorate.api.common.MemberUrl;
+import io.quorate.api.common.Product;
 
 import java.io.IOException;
 import java.net.DatagramSocket;
@@ -25,8 +26,8 @@ import java.util.stream.Stream;
  * @param listenHost the local address that it binds
  */
 record HostAddress(String host, String listenHost, int clientPort, int peerPort) {
-    static final int CLIENT_PORT = 2379;
-    static final int PEER_PORT = 2380;
+    static final int CLIENT_PORT = Product.CURRENT.clientPort();
+    static final int PEER_PORT = Product.CURRENT.peerPort();
 
     /**
      * Returns the address that the operator has named.

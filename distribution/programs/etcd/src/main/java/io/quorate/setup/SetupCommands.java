@@ -1,5 +1,9 @@
 package io.quorate.setup;
 
+import static io.quorate.engine.settings.ClusteringSettings.INITIAL_CLUSTER;
+import static io.quorate.engine.settings.ClusteringSettings.INITIAL_CLUSTER_TOKEN;
+import static io.quorate.engine.settings.MemberSettings.NAME;
+
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.quorate.api.common.ConfigException;
@@ -7,6 +11,7 @@ import io.quorate.api.common.FileErrors;
 import io.quorate.api.common.IpLiteral;
 import io.quorate.api.common.Latin1Strings;
 import io.quorate.api.common.MemberUrl;
+import io.quorate.api.common.Product;
 import io.quorate.api.common.TextFiles;
 import io.quorate.api.proto.Member;
 import io.quorate.api.tls.CertificateAuthority;
@@ -83,7 +88,7 @@ public final class SetupCommands {
     public int run(List<String> arguments) {
         Command root =
                 Command.parent(
-                        "etcd",
+                        Product.CURRENT.server(),
                         "The etcd server",
                         "",
                         Command.leaf(
@@ -176,7 +181,8 @@ public final class SetupCommands {
                     address(
                             invocation,
                             invocation.flags().isSet("address") ? "" : HostAddress.only()));
-            host.set(Host.CLUSTER_TOKEN, Founder.newSecret().substring(0, 16));
+            // Only this command sets it. It gives each cluster another ID, and is no secret.
+            host.set(INITIAL_CLUSTER_TOKEN, Founder.newSecret().substring(0, 16));
         }
         if (!host.isComplete()) host.requireFreePorts();
         String secret = host.readSecret().orElseGet(Founder::newSecret);
@@ -276,7 +282,7 @@ public final class SetupCommands {
                         "%s holds the data of a member that is not in this cluster; move it away, and repeat this command"
                                 .formatted(host.dataDirectory()));
             }
-            if (isNew) host.set("ETCD_INITIAL_CLUSTER", initialCluster(view, host));
+            if (isNew) host.set(INITIAL_CLUSTER, initialCluster(view, host));
             host.commit();
             if (host.service().isPresent()) {
                 view = awaitVoter(host);
@@ -302,7 +308,7 @@ public final class SetupCommands {
         for (Member member : view.all()) {
             String name =
                     view.self().equals(Optional.of(member))
-                            ? host.variable("ETCD_NAME")
+                            ? host.variable(NAME)
                             : member.getName().isEmpty()
                                     ? Long.toHexString(member.getID())
                                     : member.getName();
@@ -321,8 +327,8 @@ public final class SetupCommands {
         return MemberUrl.tryParse("https://" + withPort)
                 .orElseThrow(() ->
                         new ConfigException(
-                                "invalid member \"%s\"; give its host name or IP address, and its peer port unless that is 2380"
-                                        .formatted(text)));
+                                "invalid member \"%s\"; give its host name or IP address, and its peer port unless that is %d"
+                                        .formatted(text, HostAddress.PEER_PORT)));
     }
 
     private String readToken(Invocation invocation, Host host) throws IOException {
@@ -458,6 +464,7 @@ public final class SetupCommands {
     }
 
     private void print(String format, Object... arguments) {
-        terminal.println(Latin1Strings.encodeUtf8(format.formatted(arguments)));
+        terminal.println(
+                Latin1Strings.encodeUtf8(Product.CURRENT.rename(format).formatted(arguments)));
     }
 }

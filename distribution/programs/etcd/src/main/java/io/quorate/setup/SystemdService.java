@@ -3,28 +3,31 @@ package io.quorate.setup;
 import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.DurableFiles;
 import io.quorate.api.common.Platform;
+import io.quorate.api.common.Product;
 
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /** Installs and controls the shipped systemd units. Needs root. */
 final class SystemdService {
-    static final Path CONFIG_DIRECTORY = Path.of("/etc/etcd");
-    static final Path DATA_DIRECTORY = Path.of("/var/lib/etcd");
+    static final Path CONFIG_DIRECTORY = Product.CURRENT.configDirectory();
+    static final Path DATA_DIRECTORY = Product.CURRENT.dataDirectory();
 
     /** The unit also reads the variables of Debian's etcd. */
-    static final Path DEFAULTS_FILE = Path.of("/etc/default/etcd");
+    static final Path DEFAULTS_FILE = Path.of("/etc/default", Product.CURRENT.directory());
 
-    private static final String USER = "etcd";
-    private static final String UNIT = "etcd.service";
+    private static final String USER = Product.CURRENT.user();
+    static final String UNIT = Product.CURRENT.unit() + ".service";
     private static final Pattern INSTALLATION =
-            Pattern.compile("(?m)^ExecStart=(/\\S+)/bin/etcd \\$DAEMON_ARGS$");
+            Pattern.compile(
+                    "(?m)^ExecStart=(/\\S+)/bin/" + Product.CURRENT.server() + " \\$DAEMON_ARGS$");
 
     private final Path home;
 
@@ -65,6 +68,13 @@ final class SystemdService {
         }
     }
 
+    /** Returns the flags in a service's variables. */
+    static List<String> daemonArguments(Map<String, String> variables) {
+        return Stream.of(variables.getOrDefault("DAEMON_ARGS", "").split("\\s+"))
+                .filter(flag -> !flag.isEmpty())
+                .toList();
+    }
+
     private Path shippedUnit() {
         return home.resolve("conf").resolve(UNIT);
     }
@@ -93,7 +103,7 @@ final class SystemdService {
                 DATA_DIRECTORY);
         Path installation = installationOf(installedUnit().orElse(shippedUnit())).orElseThrow();
         link(installation, home);
-        for (String command : List.of("etcd", "etcdctl", "etcdutl")) {
+        for (String command : Product.CURRENT.commands()) {
             Path program = installation.resolve("bin").resolve(command);
             if (Files.exists(program) && Files.notExists(Path.of("/usr/bin", command))) {
                 link(Path.of("/usr/local/bin", command), program);
@@ -101,7 +111,7 @@ final class SystemdService {
         }
         if (installedUnit().isEmpty()) {
             // The member's unit is last, because it shows that this step is complete.
-            for (String unit : List.of("etcd-aot.service", UNIT)) {
+            for (String unit : List.of(Product.CURRENT.unit() + "-aot.service", UNIT)) {
                 DurableFiles.write(
                         Path.of("/etc/systemd/system", unit),
                         Files.readAllBytes(home.resolve("conf").resolve(unit)),

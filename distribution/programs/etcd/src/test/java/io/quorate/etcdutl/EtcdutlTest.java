@@ -214,6 +214,20 @@ class EtcdutlTest {
     }
 
     @Test
+    void restoreAsksTheDiscoveryPluginForTheMembers() {
+        String restore =
+                "snapshot restore @/snapshot.db --data-dir @/data --name b --initial-advertise-peer-urls http://b:1 --discovery-plugin static --discovery-setting static.";
+        assertEquals(1, runLine(restore + "initial-clutser=a=http://a:1,b=http://b:1"));
+        assertTrue(err().contains("did you mean \"initial-cluster\""), err());
+        assertFalse(Files.exists(directory.resolve("data")));
+
+        assertEquals(0, runLine(restore + "initial-cluster=a=http://a:1,b=http://b:1"), this::err);
+        for (String url : List.of("http://a:1", "http://b:1")) {
+            assertTrue(err().contains("\"added-peer-peer-urls\": [\"" + url + "\"]}"), err());
+        }
+    }
+
+    @Test
     @Tag("UT-04")
     void restoreValidatesClusterFlagsBeforeOpeningFile() {
         Path dataDir = directory.resolve("data");

@@ -1,5 +1,8 @@
 package io.quorate.setup;
 
+import static io.quorate.engine.settings.ClusteringSettings.AUTO_COMPACTION_RETENTION;
+import static io.quorate.engine.settings.MemberSettings.NAME;
+
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -73,8 +76,8 @@ class HostTest {
         }
         try (Host host = open()) {
             assertTrue(host.isComplete());
-            assertEquals("8h", host.variable("ETCD_AUTO_COMPACTION_RETENTION"));
-            assertEquals("127.0.0.1-2", host.variable("ETCD_NAME"));
+            assertEquals("8h", host.variable(AUTO_COMPACTION_RETENTION));
+            assertEquals("127.0.0.1-2", host.variable(NAME));
         }
     }
 

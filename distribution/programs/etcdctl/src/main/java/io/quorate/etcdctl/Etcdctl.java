@@ -1,5 +1,6 @@
 package io.quorate.etcdctl;
 
+import io.quorate.api.common.Product;
 import io.quorate.cli.Command;
 import io.quorate.cli.Program;
 import io.quorate.cli.terminal.ExitException;
@@ -15,6 +16,7 @@ import io.quorate.etcdctl.command.cluster.EndpointCommands;
 import io.quorate.etcdctl.command.cluster.MemberCommands;
 import io.quorate.etcdctl.command.cluster.MoveLeaderCommand;
 import io.quorate.etcdctl.command.cluster.SnapshotCommand;
+import io.quorate.etcdctl.command.cluster.SupportCommands;
 import io.quorate.etcdctl.command.concurrency.ElectCommand;
 import io.quorate.etcdctl.command.concurrency.LockCommand;
 import io.quorate.etcdctl.command.kv.KvCommands;
@@ -53,7 +55,7 @@ final class Etcdctl {
     private static Command rootCommand() {
         return exitOnRpcFailure(
                 Command.parent(
-                                "etcdctl",
+                                Product.CURRENT.client(),
                                 "A simple command line client for etcd3.",
                                 "",
                                 KvCommands.get().withGroup(KV_GROUP),
@@ -70,6 +72,7 @@ final class Etcdctl {
                                 LeaseCommands.command().withGroup(KV_GROUP),
                                 MemberCommands.command().withGroup(CLUSTER_GROUP),
                                 SnapshotCommand.command().withGroup(CLUSTER_GROUP),
+                                SupportCommands.archive().withGroup(CLUSTER_GROUP),
                                 MakeMirrorCommand.command().withGroup(UTILITY_GROUP),
                                 LockCommand.command().withGroup(CONCURRENCY_GROUP),
                                 ElectCommand.command().withGroup(CONCURRENCY_GROUP),

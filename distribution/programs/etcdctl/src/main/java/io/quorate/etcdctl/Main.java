@@ -1,6 +1,7 @@
 package io.quorate.etcdctl;
 
 import io.quorate.api.common.Latin1Strings;
+import io.quorate.api.common.Product;
 import io.quorate.api.proto.RangeRequest;
 import io.quorate.api.tls.NetworkDefaults;
 import io.quorate.cli.Program;
@@ -17,7 +18,7 @@ import java.util.Map;
 /** Entry point of {@code bin/etcdctl}. */
 public final class Main {
     /** Selects the API version. If it is not set, the command line does. */
-    private static final String API_VERSION_VARIABLE = "ETCDCTL_API";
+    private static final String API_VERSION_VARIABLE = Product.CURRENT.clientVariable("API");
 
     private Main() {}
 
@@ -35,7 +36,7 @@ public final class Main {
 
     /** Applies the process-wide settings, and returns the terminal of the process. */
     static Terminal setUpProcess() {
-        ProcessName.set("etcdctl");
+        ProcessName.set(Product.CURRENT.client());
         NetworkDefaults.apply();
         Terminal terminal = Terminal.ofProcess();
         UncaughtFailures.exitProcess(terminal, RpcException.outOfMemoryMessage());

@@ -12,6 +12,7 @@ import io.grpc.stub.ServerCalls;
 import io.grpc.stub.StreamObserver;
 import io.quorate.api.client.Keys;
 import io.quorate.api.common.Latin1Strings;
+import io.quorate.api.common.Product;
 import io.quorate.api.http.grpc.server.GrpcServer;
 import io.quorate.api.http.grpc.server.GrpcServerConnection;
 import io.quorate.api.http.grpc.server.GrpcServerSettings;
@@ -100,7 +101,8 @@ public final class Warmup {
         Path file = directory.resolve("plain");
         try (ServerSocketChannel listener = openListener(file)) {
             Thread.ofVirtual().start(() -> serve(listener, socket -> socket));
-            Map<String, String> environment = Map.of("ETCDCTL_ENDPOINTS", "unix://" + text(file));
+            Map<String, String> environment =
+                    Map.of(Product.CURRENT.clientVariable("ENDPOINTS"), "unix://" + text(file));
             runCommand(environment, "put", "key", "value");
             runCommand(environment, "get", "key");
             runCommand(environment, "get", "key", "--prefix", "-w", "json");
@@ -156,9 +158,9 @@ public final class Warmup {
             new CredentialsDirectory(directory).writeEndpoints(List.of("unused"));
             Map<String, String> environment =
                     Map.of(
-                            "ETCDCTL_ENDPOINTS",
+                            Product.CURRENT.clientVariable("ENDPOINTS"),
                             "unixs://" + text(file),
-                            "ETCDCTL_CREDENTIALS",
+                            Product.CURRENT.clientVariable("CREDENTIALS"),
                             text(directory));
             runCommand(environment, "put", "key", "value");
             runCommand(environment, "get", "key");
@@ -194,8 +196,8 @@ public final class Warmup {
         Terminal terminal = new Terminal(txnInput, OutputStream.nullOutputStream(), System.err);
         // The default timeouts are too short for a busy build machine.
         Map<String, String> variables = new HashMap<>(environment);
-        variables.put("ETCDCTL_DIAL_TIMEOUT", "2m");
-        variables.put("ETCDCTL_COMMAND_TIMEOUT", "2m");
+        variables.put(Product.CURRENT.clientVariable("DIAL_TIMEOUT"), "2m");
+        variables.put(Product.CURRENT.clientVariable("COMMAND_TIMEOUT"), "2m");
         int exitCode = Main.run(terminal, variables, List.of(args));
         if (exitCode != expectedExitCode) {
             throw new IllegalStateException(

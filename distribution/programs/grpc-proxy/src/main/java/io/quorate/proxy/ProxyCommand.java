@@ -2,6 +2,7 @@ package io.quorate.proxy;
 
 import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.Latin1Strings;
+import io.quorate.api.common.Product;
 import io.quorate.cli.CliDialect;
 import io.quorate.cli.Command;
 import io.quorate.cli.Invocation;
@@ -46,7 +47,8 @@ public final class ProxyCommand {
                         "grpc-proxy <subcommand>", "grpc-proxy related command", "", startCommand);
         Program program =
                 new Program(
-                        Command.parent("etcd", "The etcd server", "", proxyCommand),
+                        Command.parent(
+                                Product.CURRENT.server(), "The etcd server", "", proxyCommand),
                         List.of(),
                         "",
                         new CliDialect(true, true, true),

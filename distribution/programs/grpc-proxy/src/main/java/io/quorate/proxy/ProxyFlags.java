@@ -9,6 +9,7 @@ import io.quorate.api.common.InvalidValueException;
 import io.quorate.api.common.Latin1Strings;
 import io.quorate.api.common.LogFields;
 import io.quorate.api.common.MemberUrl;
+import io.quorate.api.common.Product;
 import io.quorate.api.common.Redaction;
 import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.api.dns.DnsException;
@@ -56,7 +57,7 @@ final class ProxyFlags {
     /** As long as the 100 retries of etcd's client take, at 25 ms each. */
     private static final Duration RETRY_TIMEOUT = Duration.ofMillis(2_500);
 
-    private static final int CLIENT_PORT = 2379;
+    private static final int CLIENT_PORT = Product.CURRENT.clientPort();
     private static final String LEASING_FLAG = "experimental-leasing-prefix";
     private static final String PPROF_FLAG = "enable-pprof";
 
@@ -116,7 +117,7 @@ final class ProxyFlags {
         Flag.of(
                 "endpoints",
                 FlagType.STRINGS,
-                "127.0.0.1:2379",
+                "127.0.0.1:" + Product.CURRENT.clientPort(),
                 "client addresses of the cluster's members, comma-separated"),
         text("discovery-srv", "", "domain whose DNS SRV records list the members"),
         text(

@@ -1,5 +1,6 @@
 package io.quorate.gateway;
 
+import io.quorate.api.common.Product;
 import io.quorate.api.tls.NetworkDefaults;
 import io.quorate.cli.Command;
 import io.quorate.cli.Program;
@@ -17,7 +18,7 @@ public final class Main {
 
     /** Runs the gateway until the process is terminated, or exits with an error code. */
     public static void main(String[] arguments) {
-        ProcessName.set("etcd");
+        ProcessName.set(Product.CURRENT.server());
         NetworkDefaults.apply();
         Terminal terminal = Terminal.ofProcess();
         UncaughtFailures.exitProcess(terminal, "out of memory; raise -Xmx in QUORATE_JAVA_OPTS");
@@ -34,7 +35,7 @@ public final class Main {
                         "",
                         StartCommand.command());
         return new Program(
-                Command.parent("etcd", "etcd server", "", gatewayCommand),
+                Command.parent(Product.CURRENT.server(), "etcd server", "", gatewayCommand),
                 List.of(),
                 "",
                 terminal,

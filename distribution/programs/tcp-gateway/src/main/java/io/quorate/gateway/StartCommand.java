@@ -2,6 +2,7 @@ package io.quorate.gateway;
 
 import io.quorate.api.common.GoUrl;
 import io.quorate.api.common.HostLookup;
+import io.quorate.api.common.Product;
 import io.quorate.api.dns.DnsException;
 import io.quorate.api.dns.DnsResolver;
 import io.quorate.api.dns.SrvRecord;
@@ -30,7 +31,7 @@ final class StartCommand {
      */
     private static final Duration DEFAULT_RETRY_DELAY = Duration.ofMinutes(5);
 
-    private static final int CLIENT_PORT = 2379;
+    private static final int CLIENT_PORT = Product.CURRENT.clientPort();
 
     private final Invocation invocation;
     private final FlagValues flags;
@@ -58,7 +59,7 @@ final class StartCommand {
                 Flag.of(
                         "endpoints",
                         FlagType.STRINGS,
-                        "127.0.0.1:2379",
+                        "127.0.0.1:" + CLIENT_PORT,
                         "comma separated etcd cluster endpoints"),
                 Flag.of(
                         "retry-delay",

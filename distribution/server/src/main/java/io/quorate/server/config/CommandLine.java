@@ -1,5 +1,6 @@
 package io.quorate.server.config;
 
+import io.quorate.api.common.Product;
 import io.quorate.api.common.Redaction;
 import io.quorate.cli.flag.GoFlags;
 import io.quorate.cli.flag.UsageException;
@@ -50,7 +51,7 @@ public final class CommandLine {
      */
     public static List<String> redact(
             List<String> arguments, BiFunction<Setting<?>, String, String> redactor) {
-        List<String> result = new ArrayList<>(List.of("etcd"));
+        List<String> result = new ArrayList<>(List.of(Product.CURRENT.server()));
         Optional<Setting<?>> flagAwaitingValue = Optional.empty();
         for (String argument : arguments) {
             int equalsIndex = argument.indexOf('=');

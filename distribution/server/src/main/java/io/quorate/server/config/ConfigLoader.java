@@ -119,7 +119,7 @@ public record ConfigLoader(
     public ServerConfig load(List<String> arguments, Arguments parsed) {
         if (parsed.positional().isPresent()) {
             throw new ConfigException(
-                    "\"%s\" is not a valid flag; join a value to its flag with =, as in --pre-vote=false"
+                    "\"%s\" is not a valid flag; join a value to its flag with =, as in --pre-vote=false, or see etcd --help for the commands"
                             .formatted(parsed.positional().get()));
         }
         String file = parsed.values().get(CONFIG_FILE);

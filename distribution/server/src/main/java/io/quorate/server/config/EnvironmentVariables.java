@@ -4,6 +4,7 @@ import static io.quorate.engine.settings.SecuritySettings.ROOT_PASSWORD;
 
 import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.InvalidValueException;
+import io.quorate.api.common.Product;
 import io.quorate.api.common.Redaction;
 import io.quorate.cli.flag.FlagVariables;
 import io.quorate.engine.settings.Configuration;
@@ -21,7 +22,8 @@ import java.util.function.Predicate;
 
 /** Sets flags from {@code ETCD_*} environment variables. */
 public final class EnvironmentVariables {
-    private static final String VERSION_VARIABLE = "ETCD_VERSION";
+    private static final String PREFIX = Product.CURRENT.serverPrefix();
+    private static final String VERSION_VARIABLE = PREFIX + "_VERSION";
 
     private EnvironmentVariables() {}
 
@@ -46,10 +48,13 @@ public final class EnvironmentVariables {
         FlagVariables<Setting<?>> variables =
                 FlagVariables.of(
                         environment,
-                        "ETCD",
+                        PREFIX,
                         SettingCatalog.ACCEPTED,
                         values::isSet,
-                        Set.of(VERSION_VARIABLE));
+                        Set.of(
+                                VERSION_VARIABLE,
+                                Product.CURRENT.rename("QUORATE_JAVA_OPTS"),
+                                Product.CURRENT.rename("QUORATE_AOT")));
         List<String> errors = new ArrayList<>();
         for (var variable : variables.values().entrySet()) {
             String name = variableName(variable.getKey());
@@ -126,8 +131,11 @@ public final class EnvironmentVariables {
         List<IgnoredSetting> ignored = new ArrayList<>();
         new TreeMap<>(environment)
                 .forEach((variable, text) -> {
-                    if (!variable.startsWith("ETCD_")) return;
-                    String name = variable.substring(5).toLowerCase(Locale.ROOT).replace('_', '-');
+                    if (!variable.startsWith(PREFIX + "_")) return;
+                    String name =
+                            variable.substring(PREFIX.length() + 1)
+                                    .toLowerCase(Locale.ROOT)
+                                    .replace('_', '-');
                     // The scripts of Bitnami's image write ETCD_CFG_* into a configuration file.
                     SettingNames.identify(name.replaceFirst("^cfg-", ""))
                             .filter(setting -> !variable.equals(variableName(setting)))
@@ -157,7 +165,7 @@ public final class EnvironmentVariables {
 
     /** Returns {@code ETCD_} followed by the name of a flag in upper snake case. */
     public static String variableName(Setting<?> flag) {
-        return FlagVariables.variableName("ETCD", flag.name());
+        return FlagVariables.variableName(PREFIX, flag.name());
     }
 
     /** Thrown when an option is set both as an environment variable and as a flag. */

@@ -7,6 +7,7 @@ import static io.quorate.engine.settings.MemberSettings.WAL_DIR;
 import static io.quorate.engine.settings.PluginSettings.STORAGE_DECORATOR;
 
 import io.quorate.api.common.ConfigException;
+import io.quorate.api.common.Product;
 import io.quorate.cli.system.DistributionConfig;
 import io.quorate.engine.server.storage.MemberDescriptor;
 import io.quorate.engine.server.storage.MemberLayout;
@@ -57,7 +58,9 @@ public final class RecordedPlugins {
     static MemberLayout layout(DistributionConfig distribution, Configuration values) {
         String dataDir =
                 value(DATA_DIR, distribution, values)
-                        .orElse(value(NAME, distribution, values).orElse("") + ".etcd");
+                        .orElse(
+                                Product.CURRENT.defaultDataDir(
+                                        value(NAME, distribution, values).orElse("")));
         return new MemberLayout(
                 Path.of(dataDir), value(WAL_DIR, distribution, values).map(Path::of));
     }

@@ -48,8 +48,8 @@ import static io.quorate.engine.settings.SecuritySettings.SELF_SIGNED_CERT_VALID
 
 import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.MemberUrl;
+import io.quorate.api.common.Product;
 import io.quorate.api.common.Redaction;
-import io.quorate.cli.system.DistributionConfig.Product;
 import io.quorate.engine.auth.Authentication;
 import io.quorate.engine.server.config.DiscoverySelection;
 import io.quorate.engine.server.config.ServerConfig;
@@ -137,7 +137,10 @@ public final class ServerConfigFactory {
         Map<String, String> changedFlags = changedFlags();
         advertiseDefaultHost();
         if (values.get(DATA_DIR).isEmpty() && !embedded) {
-            log.warn("'data-dir' was empty; using default", "data-dir", values.get(NAME) + ".etcd");
+            log.warn(
+                    "'data-dir' was empty; using default",
+                    "data-dir",
+                    Product.CURRENT.defaultDataDir(values.get(NAME)));
         }
         values.validate(WAL_DIR);
         config().discovery();
@@ -146,16 +149,11 @@ public final class ServerConfigFactory {
         selectPluginsDirectory(home);
         installCryptography(embedded);
         values.validate(TRANSPORT_SETTING, MAX_LEARNERS);
-        String productName =
-                DistributionDefaults.read(home)
-                        .product()
-                        .map(Product::name)
-                        .orElse(Launch.DEFAULT_PRODUCT_NAME);
         values.validate(
                 SERVICE_SETTING, LISTEN_EXTENSION_URLS, SERVICE_TIMEOUT, DISCOVERY_SERVICE_PATH);
         checkSecurity();
         long processLimit = embedded ? 0 : memoryLimitBytes();
-        var launch = new Launch(commandLine, changedFlags, productName, processLimit, embedded);
+        var launch = new Launch(commandLine, changedFlags, processLimit, embedded);
         checkPolicies();
         values.validateAll();
         return new ServerConfig(values, launch);

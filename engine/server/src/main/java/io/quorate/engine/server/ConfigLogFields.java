@@ -33,6 +33,7 @@ import io.quorate.engine.node.config.ServerVersion;
 import io.quorate.engine.node.maintenance.CorruptCheck;
 import io.quorate.engine.server.bootstrap.InitialMembership;
 import io.quorate.engine.server.config.ServerConfig;
+import io.quorate.engine.server.process.ResourceLimits;
 import io.quorate.engine.server.storage.MemberLayout;
 import io.quorate.engine.settings.Setting;
 
@@ -119,7 +120,9 @@ final class ConfigLogFields {
                         "state-bytes",
                         memory.stateBytes(),
                         "storage-bytes",
-                        memory.storageBytes());
+                        memory.storageBytes(),
+                        "native-storage-bytes",
+                        ResourceLimits.nativeStorageBytes(config));
         for (MemoryPool pool : memory.pools()) {
             fields.put(pool.name() + "-bytes", pool.capacityBytes());
         }

@@ -1,50 +1,28 @@
 package io.quorate.engine.server;
 
-import static io.quorate.engine.settings.ClusteringSettings.INITIAL_CLUSTER_TOKEN;
-import static io.quorate.engine.settings.MemberSettings.NAME;
 import static io.quorate.engine.settings.MemberSettings.WAL_DIR;
-import static io.quorate.engine.settings.PluginSettings.PLUGINS_DIR;
 
 import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.FileErrors;
 import io.quorate.api.common.LogFields;
 import io.quorate.api.common.MemberScope;
-import io.quorate.api.common.MemberUrl;
 import io.quorate.engine.formats.bbolt.BoltFile;
-import io.quorate.engine.server.automation.AutomationConfig;
-import io.quorate.engine.server.bootstrap.MembershipDiscovery;
-import io.quorate.engine.server.config.DiscoverySelection;
 import io.quorate.engine.server.config.ServerConfig;
+import io.quorate.engine.server.offline.RestoredCluster;
 import io.quorate.engine.server.offline.RestoredMember;
 import io.quorate.engine.server.offline.SnapshotRestore;
-import io.quorate.engine.server.plugin.PluginRegistry;
 import io.quorate.engine.server.process.ResourceLimits;
 import io.quorate.engine.server.storage.StagedDataDirectory;
-import io.quorate.spi.discovery.DiscoveryException;
-import io.quorate.spi.discovery.MembershipSource;
 import io.quorate.spi.storage.StorageException;
 
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
-import java.util.Map;
 import java.util.OptionalLong;
-import java.util.TreeMap;
-import java.util.stream.Collectors;
 
 /** Runs a {@link SnapshotRestore} for the member that a configuration describes. */
 public final class EmbeddedRestore {
     private static final System.Logger LOG = LogFields.logger("io.quorate.engine.server");
-
-    /** The members of the new cluster with their peer URLs, and which of them is restored. */
-    private record Members(Map<String, List<String>> peerUrls, String localName) {
-        String initialCluster() {
-            return peerUrls.entrySet().stream()
-                    .flatMap(each -> each.getValue().stream().map(url -> each.getKey() + "=" + url))
-                    .collect(Collectors.joining(","));
-        }
-    }
 
     private EmbeddedRestore() {}
 
@@ -62,17 +40,17 @@ public final class EmbeddedRestore {
     }
 
     private static RestoredMember restore(ServerConfig config, Path snapshot, String tokenSuffix) {
-        Members members = membersOf(config, PluginRegistry.load(config.get(PLUGINS_DIR)));
         requireNoData(config);
         try {
             requireSnapshot(snapshot);
+            RestoredCluster cluster = RestoredCluster.discover(config);
             var member =
                     new RestoredMember(
                             OptionalLong.empty(),
-                            members.localName,
-                            String.join(",", members.peerUrls.get(members.localName)),
-                            members.initialCluster(),
-                            config.get(INITIAL_CLUSTER_TOKEN) + tokenSuffix,
+                            cluster.localName(),
+                            cluster.localPeerUrls(),
+                            cluster.initialCluster(),
+                            cluster.token() + tokenSuffix,
                             config.dataDir(),
                             config.get(WAL_DIR),
                             config.storage());
@@ -108,40 +86,5 @@ public final class EmbeddedRestore {
     private static ConfigException notASnapshot(Path path) {
         return new ConfigException(
                 path + " is not a complete snapshot; use a file that saveSnapshot has written");
-    }
-
-    private static Members membersOf(ServerConfig config, PluginRegistry plugins) {
-        if (config.discovery().plugin().equals(DiscoverySelection.STATIC)) {
-            return new Members(
-                    MembershipDiscovery.discover(config, plugins, true).peerUrlsByName(),
-                    config.get(NAME));
-        }
-        return MembershipDiscovery.openSource(AutomationConfig.withName(config), plugins)
-                .map(EmbeddedRestore::desiredMembers)
-                .orElseThrow(() ->
-                        new ConfigException(
-                                "a restore cannot discover the members; list them all in --initial-cluster instead"));
-    }
-
-    /** The names are placeholders, which each member replaces when it starts. */
-    private static Members desiredMembers(MembershipSource source) {
-        try {
-            List<String> urls = source.desired().desiredUrls();
-            String localUrl = source.localPeerUrl();
-            if (!urls.contains(localUrl)) {
-                throw new ConfigException(
-                        "%s is not among the %d desired members; restore only those"
-                                .formatted(localUrl, urls.size()));
-            }
-            Map<String, List<String>> peerUrls = new TreeMap<>();
-            urls.forEach(url -> peerUrls.put(placeholderName(url), List.of(url)));
-            return new Members(peerUrls, placeholderName(localUrl));
-        } catch (DiscoveryException e) {
-            throw new ConfigException(e.getMessage(), e);
-        }
-    }
-
-    private static String placeholderName(String peerUrl) {
-        return MemberUrl.parse(peerUrl).hostPort();
     }
 }

@@ -20,6 +20,7 @@ import static io.quorate.engine.settings.SecuritySettings.HOST_WHITELIST;
 
 import static java.lang.System.Logger.Level.INFO;
 
+import io.helidon.webserver.http.HttpService;
 import io.quorate.api.common.CloseStack;
 import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.LogFields;
@@ -75,11 +76,14 @@ import io.quorate.engine.server.storage.StartupDefragmenter;
 import io.quorate.engine.server.storage.StoragePluginCheck;
 import io.quorate.engine.server.storage.Stores;
 import io.quorate.engine.server.storage.UndecoratedFiles;
+import io.quorate.engine.server.support.ConfigurationReport;
 import io.quorate.engine.server.takeover.Takeover;
 import io.quorate.engine.service.http.HealthChecks;
 import io.quorate.engine.service.http.HttpRoutes;
 import io.quorate.engine.service.pipeline.Pipeline;
 import io.quorate.engine.service.policy.RequestPolicies;
+import io.quorate.engine.service.support.SupportCollector;
+import io.quorate.engine.service.support.SupportEndpoints;
 import io.quorate.engine.settings.FeatureGate;
 import io.quorate.spi.storage.LogIdentity;
 import io.quorate.spi.storage.StorageProvider.Capabilities;
@@ -182,13 +186,7 @@ final class Startup {
         var authentication =
                 open(() -> AuthenticationPluginsFactory.open(config, plugins, auxiliaryBytes));
         var admission = open(() -> AdmissionChainFactory.open(config, plugins, metrics));
-        var layout = MemberLayout.of(config);
-        var dataDirs =
-                List.of(
-                        layout.dataDir(),
-                        layout.memberDir(),
-                        layout.stateDir(),
-                        layout.configuredLogDir());
+        List<Path> dataDirs = MemberLayout.of(config).dataDirectories();
         var backup =
                 open(() ->
                         ContinuousBackupFactory.open(
@@ -262,9 +260,15 @@ final class Startup {
                         config.launch().commandLine(),
                         config.storage().backendName(),
                         health);
+        var support =
+                new SupportCollector(
+                        node.api(),
+                        metrics,
+                        extensions::serverInfo,
+                        new ConfigurationReport(config, plugins)::addTo);
         var services =
                 new ClientServices(
-                        config, node.api(), routes, extensions, metrics, pipeline, tracer);
+                        config, node.api(), routes, extensions, metrics, pipeline, tracer, support);
         var listeners =
                 resources.add(
                         new ClientListeners(
@@ -280,6 +284,8 @@ final class Startup {
         peerHttp.start(
                 routes,
                 Stream.of(
+                                Optional.<HttpService>of(
+                                        new SupportEndpoints(support, node.cluster())),
                                 mode.peerEndpoint(),
                                 authority.flatMap(present -> present.peerEndpoint(node)))
                         .flatMap(Optional::stream)
@@ -372,6 +378,7 @@ final class Startup {
                         directory,
                         plugins,
                         memory.storageBytes(),
+                        ResourceLimits.nativeStorageBytes(config),
                         new StorageMetrics(metrics)::observe,
                         lifecycle::fail);
         resources.defer(stores::closeAll);

@@ -296,7 +296,7 @@ class EmbeddedMemberIT {
         var config =
                 new ServerConfig(
                         settings,
-                        new ServerConfig.Launch(List.of(), Map.of("name", "a-0"), "", 0, true));
+                        new ServerConfig.Launch(List.of(), Map.of("name", "a-0"), 0, true));
         for (int i = 0; i < 3; i++) {
             try (Server server = ManagedServer.start(config, leaks::track)) {
                 if (size == 1 && i > 0) server.ready().get();

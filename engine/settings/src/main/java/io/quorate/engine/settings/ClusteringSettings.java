@@ -5,6 +5,7 @@ import io.quorate.api.common.GoDurations;
 import io.quorate.api.common.GoFormat;
 import io.quorate.api.common.InvalidValueException;
 import io.quorate.api.common.MemberUrl;
+import io.quorate.api.common.Product;
 import io.quorate.engine.settings.Setting.Support;
 import io.quorate.engine.settings.Setting.Trait;
 
@@ -17,7 +18,9 @@ public final class ClusteringSettings {
 
     public static final Setting<List<MemberUrl>> INITIAL_ADVERTISE_PEER_URLS =
             CLUSTERING
-                    .urls("initial-advertise-peer-urls", "http://localhost:2380")
+                    .urls(
+                            "initial-advertise-peer-urls",
+                            "http://localhost:" + Product.CURRENT.peerPort())
                     .check((urls, _) ->
                             requireHosts(
                                     urls,
@@ -27,7 +30,9 @@ public final class ClusteringSettings {
 
     public static final Setting<String> INITIAL_CLUSTER =
             CLUSTERING
-                    .string("initial-cluster", "default=http://localhost:2380")
+                    .string(
+                            "initial-cluster",
+                            "default=http://localhost:" + Product.CURRENT.peerPort())
                     .trait(Trait.EMPTY_IS_NOT_ABSENT)
                     .help("Initial cluster membership, as comma-separated name=peer-URL pairs.");
 
@@ -52,7 +57,9 @@ public final class ClusteringSettings {
 
     public static final Setting<List<MemberUrl>> ADVERTISE_CLIENT_URLS =
             CLUSTERING
-                    .optionalUrls("advertise-client-urls", "http://localhost:2379")
+                    .optionalUrls(
+                            "advertise-client-urls",
+                            "http://localhost:" + Product.CURRENT.clientPort())
                     .check((urls, _) ->
                             requireHosts(
                                     urls,

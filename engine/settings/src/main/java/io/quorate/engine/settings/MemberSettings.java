@@ -2,6 +2,7 @@ package io.quorate.engine.settings;
 
 import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.MemberUrl;
+import io.quorate.api.common.Product;
 import io.quorate.engine.settings.Setting.Support;
 import io.quorate.engine.settings.Setting.Trait;
 
@@ -72,7 +73,7 @@ public final class MemberSettings {
                             "A single-member cluster never waits.");
 
     public static final Setting<List<MemberUrl>> LISTEN_PEER_URLS =
-            MEMBER.listenUrls("listen-peer-urls", "http://localhost:2380")
+            MEMBER.listenUrls("listen-peer-urls", "http://localhost:" + Product.CURRENT.peerPort())
                     .trait(Trait.IGNORABLE)
                     .help(
                             "URLs on which to listen for peer traffic.",
@@ -80,7 +81,9 @@ public final class MemberSettings {
                                     + " unixs://PATH.");
 
     public static final Setting<List<MemberUrl>> LISTEN_CLIENT_URLS =
-            MEMBER.optionalUrls("listen-client-urls", "http://localhost:2379")
+            MEMBER.optionalUrls(
+                            "listen-client-urls",
+                            "http://localhost:" + Product.CURRENT.clientPort())
                     .check((urls, _) -> urls.forEach(Section::requireBindable))
                     .trait(Trait.IGNORABLE)
                     .trait(Trait.EMPTY_IS_NOT_ABSENT)

@@ -25,6 +25,14 @@ public final class PolicySettings {
                             "A lower container (cgroup) limit takes precedence. Without any limit,"
                                     + " the heap is a quarter of the host's memory. For an embedded member, this is its part of the JVM's heap: by default a quarter, from 64MiB to 256MiB.");
 
+    public static final Setting<Integer> STORAGE_NATIVE_MEMORY =
+            MEMORY.smallNumber("storage-native-memory", SettingType.UNSIGNED, 0)
+                    .trait(Trait.IGNORABLE)
+                    .require(percent -> percent <= 90, "must be a percentage from 0 to 90")
+                    .help(
+                            "Percentage of the heap that is given to the storage plugins as native memory instead.",
+                            "It needs a memory limit, and a plugin with a native engine. The built-in plugins do not use it.");
+
     public static final Setting<Optional<Path>> AUDIT_LOG =
             POLICY.path("audit-log")
                     .help(

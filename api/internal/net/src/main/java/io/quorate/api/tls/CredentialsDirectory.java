@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.quorate.api.common.DurableFiles;
 import io.quorate.api.common.Platform;
+import io.quorate.api.common.Product;
 import io.quorate.api.common.TextFiles;
 
 import java.io.IOException;
@@ -22,7 +23,7 @@ import java.util.stream.Stream;
 public record CredentialsDirectory(Path path) {
     /** Where the administrator's credentials are on a host that runs the service. */
     public static final CredentialsDirectory OF_SERVICE =
-            new CredentialsDirectory(Path.of("/etc/etcd/admin"));
+            new CredentialsDirectory(Product.CURRENT.configDirectory().resolve("admin"));
 
     private static final int MAX_ENDPOINTS_BYTES = 64 << 10;
 
@@ -30,7 +31,8 @@ public record CredentialsDirectory(Path path) {
     public static Optional<CredentialsDirectory> ofUser(String home) {
         return home.startsWith("/")
                 ? Optional.of(
-                        new CredentialsDirectory(Path.of(home, ".config/etcdctl/credentials")))
+                        new CredentialsDirectory(
+                                Path.of(home, ".config", Product.CURRENT.client(), "credentials")))
                 : Optional.empty();
     }
 

@@ -14,7 +14,9 @@ public enum FlagType {
     UINT("uint"),
     DURATION("duration"),
     /** A comma-separated list. Repeating the flag appends to it. */
-    STRINGS("strings");
+    STRINGS("strings"),
+    /** A list to which each use of the flag appends one value, which may contain commas. */
+    STRING_ARRAY("stringArray");
 
     private final String placeholder;
 
@@ -38,7 +40,7 @@ public enum FlagType {
             case INT -> String.valueOf(GoFormat.parseInt(text, 0));
             case UINT -> Long.toUnsignedString(GoFormat.parseUint(text, 0));
             case DURATION -> canonicalizeDuration(text);
-            case STRINGS -> "[" + String.join(",", Csv.parse(text)) + "]";
+            case STRINGS, STRING_ARRAY -> "[" + String.join(",", parseList(text)) + "]";
         };
     }
 
@@ -60,11 +62,16 @@ public enum FlagType {
             case BOOL -> defaultValue.equals("false");
             case INT, UINT -> defaultValue.equals("0");
             case DURATION -> defaultValue.equals("0s");
-            case STRINGS -> defaultValue.isEmpty();
+            case STRINGS, STRING_ARRAY -> defaultValue.isEmpty();
         };
     }
 
+    /** Returns whether the flag can be repeated. */
+    public boolean isList() {
+        return this == STRINGS || this == STRING_ARRAY;
+    }
+
     List<String> parseList(String text) {
-        return Csv.parse(text);
+        return this == STRINGS ? Csv.parse(text) : List.of(text);
     }
 }

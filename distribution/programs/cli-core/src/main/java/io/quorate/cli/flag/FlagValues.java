@@ -97,7 +97,7 @@ public final class FlagValues {
                     "invalid argument for --" + flag.name() + ": " + e.getMessage());
         }
         try {
-            if (flag.type() != FlagType.STRINGS) {
+            if (!flag.type().isList()) {
                 return new Value(flag, flag.type().canonicalize(text), List.of(), true);
             }
             List<String> elements = new ArrayList<>();
@@ -131,7 +131,7 @@ public final class FlagValues {
         }
 
         private static Value defaultValueOf(Flag flag) {
-            if (flag.type() != FlagType.STRINGS) {
+            if (!flag.type().isList()) {
                 return new Value(flag, flag.defaultValue(), List.of(), false);
             }
             List<String> list =

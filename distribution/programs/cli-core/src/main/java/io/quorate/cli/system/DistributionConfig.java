@@ -80,24 +80,6 @@ public record DistributionConfig(List<String> labels, List<Default> defaults) {
         Files.write(installationDirectory.resolve(FILE), lines);
     }
 
-    /** A vendor's product. The version contains no spaces, and is empty if the label has none. */
-    public record Product(String name, String version) {}
-
-    /** Returns the product in the label {@code Product: NAME VERSION}, if there is one. */
-    public Optional<Product> product() {
-        String prefix = "Product: ";
-        for (String label : labels) {
-            if (!label.startsWith(prefix)) continue;
-            String text = label.substring(prefix.length()).strip();
-            int space = text.lastIndexOf(' ');
-            return Optional.of(
-                    space < 0
-                            ? new Product(text, "")
-                            : new Product(text.substring(0, space), text.substring(space + 1)));
-        }
-        return Optional.empty();
-    }
-
     /** Returns the default of {@code --plugins-dir} for an installation. */
     public Optional<Path> pluginsDirectory(Optional<Path> installationDirectory) {
         return value("plugins-dir")

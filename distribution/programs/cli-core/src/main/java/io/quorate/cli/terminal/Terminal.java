@@ -1,6 +1,7 @@
 package io.quorate.cli.terminal;
 
 import io.quorate.api.common.Latin1Strings;
+import io.quorate.api.common.Product;
 
 import java.io.BufferedInputStream;
 import java.io.ByteArrayOutputStream;
@@ -61,10 +62,10 @@ public final class Terminal {
         if (buffer.size() > MAX_BUFFERED_BYTES) flush();
     }
 
-    /** Prints a line to standard error. */
+    /** Prints a line to standard error, with the names of the {@link Product}. */
     public synchronized void printlnErr(String bytes) {
         flush();
-        write(err, Latin1Strings.toArray(bytes + "\n"));
+        write(err, Latin1Strings.toArray(Product.CURRENT.rename(bytes) + "\n"));
     }
 
     /** Prints to standard error without a newline and without flushing standard output. */

@@ -26,6 +26,9 @@ Usage:
   etcd --config-file FILE
     Start a member configured by a YAML file. Other flags and environment variables are ignored. Durations in the file are integer nanoseconds (600000000000 for 10m).
 
+  etcd check [flags]
+    Check a configuration against the data directory, without starting a member.
+
   etcd init
     Create a secure cluster, with its first member on this host.
 

@@ -21,6 +21,7 @@ import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.FileErrors;
 import io.quorate.api.common.LogFields;
 import io.quorate.api.common.RotatingFile;
+import io.quorate.engine.service.support.RecentLog;
 import io.quorate.engine.settings.Configuration;
 import io.quorate.server.config.ConfigLog;
 
@@ -104,17 +105,34 @@ public final class Log implements ConfigLog {
 
     @Override
     public void configure(Configuration values) {
+        configure(
+                settingsOf(values),
+                values.get(LOG_OUTPUTS),
+                values.get(ENABLE_LOG_ROTATION)
+                        ? Optional.of(values.get(LOG_ROTATION_CONFIG_JSON))
+                        : Optional.empty());
+    }
+
+    private static Settings settingsOf(Configuration values) {
         values.validate(LOGGER);
         var settings =
                 new Settings(
                         Level.valueOf(values.get(LOG_LEVEL)), Format.parse(values.get(LOG_FORMAT)));
         values.validate(ENABLE_LOG_ROTATION);
-        configure(
-                settings,
-                values.get(LOG_OUTPUTS),
-                values.get(ENABLE_LOG_ROTATION)
-                        ? Optional.of(values.get(LOG_ROTATION_CONFIG_JSON))
-                        : Optional.empty());
+        return settings;
+    }
+
+    /**
+     * Checks the logging flags, and returns the files that they name. Opens none.
+     *
+     * @throws ConfigException if the flags are invalid
+     */
+    public static List<Path> filesOf(Configuration values) {
+        var _ = settingsOf(values);
+        return targetsOf(values.get(LOG_OUTPUTS)).stream()
+                .filter(target -> !target.equals("stderr") && !target.equals("stdout"))
+                .map(Path::of)
+                .toList();
     }
 
     /**
@@ -146,15 +164,18 @@ public final class Log implements ConfigLog {
             logger(name).setLevel(level.isGreaterOrEqual(WARN) ? level : WARN);
         }
         root.detachAndStopAllAppenders();
-        for (OutputStream output : outputs) {
-            var appender = new OutputStreamAppender<ILoggingEvent>();
-            appender.setContext(context);
-            appender.addFilter(new LogSampler());
-            appender.setEncoder(new ZapEncoder(settings.format));
-            appender.setOutputStream(new BestEffortOutputStream(output));
-            appender.start();
-            root.addAppender(appender);
-        }
+        for (OutputStream output : outputs) addAppender(root, settings.format, output);
+        addAppender(root, Format.JSON, RecentLog.PROCESS);
+    }
+
+    private void addAppender(Logger root, Format format, OutputStream output) {
+        var appender = new OutputStreamAppender<ILoggingEvent>();
+        appender.setContext(context);
+        appender.addFilter(new LogSampler());
+        appender.setEncoder(new ZapEncoder(format));
+        appender.setOutputStream(new BestEffortOutputStream(output));
+        appender.start();
+        root.addAppender(appender);
     }
 
     Logger logger(String name) {
@@ -193,18 +214,22 @@ public final class Log implements ConfigLog {
 
     private List<OutputStream> open(
             List<String> outputNames, Optional<RotatingFile.RotationConfig> rotation) {
+        List<OutputStream> outputs = new ArrayList<>();
+        for (String target : targetsOf(outputNames)) outputs.add(open(target, rotation));
+        return List.copyOf(outputs);
+    }
+
+    private static Set<String> targetsOf(List<String> outputNames) {
         if (outputNames.size() > 1 && outputNames.contains("default")) {
             throw new ConfigException("multi logoutput for \"default\" is not supported yet");
         }
-        if (outputNames.contains("/dev/null")) return List.of();
+        if (outputNames.contains("/dev/null")) return Set.of();
         Set<String> targets = new LinkedHashSet<>();
         for (String name : outputNames) {
             // systemd forwards standard error to the journal.
             targets.add(name.equals("default") || name.equals("systemd/journal") ? "stderr" : name);
         }
-        List<OutputStream> outputs = new ArrayList<>();
-        for (String target : targets) outputs.add(open(target, rotation));
-        return List.copyOf(outputs);
+        return targets;
     }
 
     private OutputStream open(String target, Optional<RotatingFile.RotationConfig> rotation) {

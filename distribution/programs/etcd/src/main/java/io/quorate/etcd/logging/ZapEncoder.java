@@ -8,6 +8,7 @@ import ch.qos.logback.core.encoder.EncoderBase;
 import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.GoDurations;
 import io.quorate.api.common.JsonWriter;
+import io.quorate.api.common.Product;
 import io.quorate.api.common.Redaction;
 
 import org.jspecify.annotations.Nullable;
@@ -52,6 +53,10 @@ final class ZapEncoder extends EncoderBase<ILoggingEvent> {
     /** The fields of these messages are the operator's configuration, and are never truncated. */
     private static final Set<String> CONFIGURATION_MESSAGES =
             Set.of("Running: ", "starting an etcd server");
+
+    /** These fields can name commands and variables. */
+    private static final List<String> ADVICE_FIELDS =
+            List.of("error", "hint", "next-step", "reason");
 
     /** Stack frames of these classes and packages are not reported as the caller. */
     private static final Set<String> LOGGING_CLASSES =
@@ -115,7 +120,8 @@ final class ZapEncoder extends EncoderBase<ILoggingEvent> {
     }
 
     private static String message(ILoggingEvent event) {
-        return sanitizeText(String.valueOf(event.getFormattedMessage()), true);
+        return sanitizeText(
+                Product.CURRENT.rename(String.valueOf(event.getFormattedMessage())), true);
     }
 
     private static String formatTimestamp(ILoggingEvent event) {
@@ -161,6 +167,11 @@ final class ZapEncoder extends EncoderBase<ILoggingEvent> {
                 STACK_TRACE_FIELD.equals(name)
                         ? sanitizeStackTrace(String.valueOf(value))
                         : sanitize(value, bounded));
+        for (String name : ADVICE_FIELDS) {
+            if (fields.get(name) instanceof String text) {
+                fields.put(name, Product.CURRENT.rename(text));
+            }
+        }
         return fields;
     }
 

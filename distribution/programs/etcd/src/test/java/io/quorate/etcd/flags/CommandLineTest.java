@@ -103,7 +103,7 @@ class CommandLineTest {
             value = {
                 "--eletion-timeout=5 | did you mean --election-timeout?",
                 "--storage-backend=xodus | did you mean --storage-log or --storage-state or"
-                        + " --storage-decorator or --storage-setting?",
+                        + " --storage-decorator or --storage-setting or --storage-native-memory?",
                 "--read-replica | did you mean --replica?",
                 "--log-output=stdout | use --log-outputs",
                 "--log-package-levels=etcdserver=DEBUG | use --log-level",

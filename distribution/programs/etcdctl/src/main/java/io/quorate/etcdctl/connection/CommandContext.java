@@ -5,6 +5,7 @@ import io.quorate.api.client.connection.ClientConfig;
 import io.quorate.api.client.connection.ClientTlsConfig;
 import io.quorate.api.client.rpc.RpcClient;
 import io.quorate.api.common.Latin1Strings;
+import io.quorate.api.common.Product;
 import io.quorate.api.common.Redaction;
 import io.quorate.api.tls.ClientSslContexts;
 import io.quorate.cli.EnvironmentFlags;
@@ -42,7 +43,9 @@ public final class CommandContext {
 
     /** Variables that {@code watch} reads itself, so they must not be reported as unrecognized. */
     private static final Set<String> WATCH_VARIABLES =
-            Set.of("ETCDCTL_WATCH_KEY", "ETCDCTL_WATCH_RANGE_END");
+            Set.of(
+                    Product.CURRENT.clientVariable("WATCH_KEY"),
+                    Product.CURRENT.clientVariable("WATCH_RANGE_END"));
 
     private final Invocation invocation;
     private final FlagValues flags;
@@ -174,6 +177,15 @@ public final class CommandContext {
     /** Returns a client for another cluster, without a request timeout. */
     public EtcdctlClient connectWithoutTimeout(ClientConfig otherConfig) {
         return connect(otherConfig, Duration.ZERO);
+    }
+
+    /** Returns a client for a single endpoint that does not log in with a password. */
+    public EtcdctlClient connectWithoutLogin(String endpoint, Duration timeout) {
+        ClientConfig.Builder builder = baseConfig(flags).endpoints(endpoint);
+        config.tls().ifPresent(builder::tls);
+        config.authToken().ifPresent(builder::authToken);
+        // A member that is down must not use up the timeout.
+        return connect(builder.retryTimeout(config.connectTimeout()).build(), timeout);
     }
 
     /** Returns a client for a single endpoint. */

@@ -1,15 +1,20 @@
 package io.quorate.etcdctl.connection;
 
+import io.quorate.api.common.Product;
 import io.quorate.cli.flag.Flag;
 import io.quorate.cli.flag.FlagType;
 
 /** The flags that all commands accept. */
 public final class GlobalFlags {
-    static final String VARIABLE_PREFIX = "ETCDCTL";
+    static final String VARIABLE_PREFIX = Product.CURRENT.clientPrefix();
 
     public static final Flag[] ALL =
             markHidden(
-                    Flag.of("endpoints", FlagType.STRINGS, "127.0.0.1:2379", "gRPC endpoints"),
+                    Flag.of(
+                            "endpoints",
+                            FlagType.STRINGS,
+                            "127.0.0.1:".concat(Integer.toString(Product.CURRENT.clientPort())),
+                            "gRPC endpoints"),
                     Flag.bool("debug", "enable client-side debug logging"),
                     Flag.of(
                                     "write-out",

@@ -3,6 +3,7 @@ package io.quorate.etcdctl.connection;
 import static java.util.Objects.requireNonNull;
 
 import io.grpc.Status;
+import io.quorate.api.common.Product;
 
 /** Thrown when an RPC fails. The message is the one that etcd's Go client would return. */
 public final class RpcException extends RuntimeException {
@@ -27,7 +28,8 @@ public final class RpcException extends RuntimeException {
                 .append(" MiB; read fewer keys at a time (get --limit), or raise the memory limit")
                 .append(" of the container and any -Xmx in QUORATE_JAVA_OPTS")
                 .append(
-                        System.getenv("ETCD_MEMORY_LIMIT") == null
+                        System.getenv(Product.CURRENT.serverPrefix().concat("_MEMORY_LIMIT"))
+                                        == null
                                 ? ""
                                 : "; that limit is shared with a member, so prefer another container")
                 .toString();
@@ -36,6 +38,11 @@ public final class RpcException extends RuntimeException {
     /** Returns whether the call failed because this process ran out of memory. */
     public boolean isOutOfMemory() {
         return status.getCause() instanceof OutOfMemoryError;
+    }
+
+    /** Returns whether the server lacks the method. */
+    public boolean isUnimplemented() {
+        return status.getCode() == Status.Code.UNIMPLEMENTED;
     }
 
     /** Returns whether the status has exactly this description. */

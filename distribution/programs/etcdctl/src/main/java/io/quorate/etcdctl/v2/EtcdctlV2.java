@@ -1,6 +1,7 @@
 package io.quorate.etcdctl.v2;
 
 import io.quorate.api.common.EtcdRelease;
+import io.quorate.api.common.Product;
 import io.quorate.cli.Command;
 import io.quorate.cli.flag.Flag;
 import io.quorate.cli.flag.FlagType;
@@ -80,7 +81,7 @@ public final class EtcdctlV2 {
         commands.add(V2MemberCommands.command());
         commands.addAll(V2AuthCommands.commands());
         return Command.parent(
-                        "etcdctl",
+                        Product.CURRENT.client(),
                         "A simple command line client for etcd.",
                         "",
                         commands.toArray(new Command[0]))

@@ -5,6 +5,7 @@ import io.quorate.api.common.GoFormat;
 import io.quorate.api.common.GoUrl;
 import io.quorate.api.common.InvalidValueException;
 import io.quorate.api.common.Latin1Strings;
+import io.quorate.api.common.Product;
 import io.quorate.api.common.Redaction;
 import io.quorate.cli.Invocation;
 import io.quorate.cli.flag.FlagValues;
@@ -39,7 +40,10 @@ final class V2Context {
 
     static final int UNHEALTHY = 5;
 
-    private static final String DEFAULT_ENDPOINTS = "http://127.0.0.1:2379,http://127.0.0.1:4001";
+    private static final String DEFAULT_ENDPOINTS =
+            "http://127.0.0.1:"
+                    + Product.CURRENT.clientPort()
+                    + (Product.CURRENT.isRenamed() ? "" : ",http://127.0.0.1:4001");
 
     /**
      * Extends the default timeouts of the first request, during which this program loads its HTTP
@@ -131,11 +135,11 @@ final class V2Context {
             String configuredEndpoints =
                     firstNonEmpty(
                             flags.getString("endpoints"),
-                            environmentVariable("ETCDCTL_ENDPOINTS"),
+                            environmentVariable("ENDPOINTS"),
                             flags.getString("endpoint"),
-                            environmentVariable("ETCDCTL_ENDPOINT"),
+                            environmentVariable("ENDPOINT"),
                             flags.getString("peers"),
-                            environmentVariable("ETCDCTL_PEERS"),
+                            environmentVariable("PEERS"),
                             DEFAULT_ENDPOINTS);
             urls = List.of(configuredEndpoints.split(",", -1));
         }
@@ -159,20 +163,17 @@ final class V2Context {
         String domain = discoveryDomain();
         if (domain.isEmpty()) return List.of();
         return SrvDiscovery.discoverEndpoints(
-                domain,
-                environmentVariable("ETCDCTL_DISCOVERY_SRV_NAME"),
-                insecureDiscovery(),
-                terminal());
+                domain, environmentVariable("DISCOVERY_SRV_NAME"), insecureDiscovery(), terminal());
     }
 
     private String discoveryDomain() {
         return firstNonEmpty(
-                flags.getString("discovery-srv"), environmentVariable("ETCDCTL_DISCOVERY_SRV"));
+                flags.getString("discovery-srv"), environmentVariable("DISCOVERY_SRV"));
     }
 
     private boolean insecureDiscovery() {
         return flags.getBoolean("insecure-discovery")
-                || !environmentVariable("ETCDCTL_INSECURE_DISCOVERY").isEmpty();
+                || !environmentVariable("INSECURE_DISCOVERY").isEmpty();
     }
 
     private static String firstNonEmpty(String... values) {
@@ -183,12 +184,11 @@ final class V2Context {
     }
 
     private String environmentVariable(String name) {
-        return invocation.environment().getOrDefault(name, "");
+        return invocation.environment().getOrDefault(Product.CURRENT.clientVariable(name), "");
     }
 
     private String authorization() {
-        String user =
-                firstNonEmpty(flags.getString("username"), environmentVariable("ETCDCTL_USERNAME"));
+        String user = firstNonEmpty(flags.getString("username"), environmentVariable("USERNAME"));
         if (user.isEmpty()) return "";
         String userAndPassword =
                 user.contains(":") ? user : user + ":" + readPassword("Password: ");
@@ -206,13 +206,10 @@ final class V2Context {
     }
 
     private ClientTlsConfig tlsConfig() {
-        String caFile =
-                firstNonEmpty(flags.getString("ca-file"), environmentVariable("ETCDCTL_CA_FILE"));
+        String caFile = firstNonEmpty(flags.getString("ca-file"), environmentVariable("CA_FILE"));
         String certificate =
-                firstNonEmpty(
-                        flags.getString("cert-file"), environmentVariable("ETCDCTL_CERT_FILE"));
-        String key =
-                firstNonEmpty(flags.getString("key-file"), environmentVariable("ETCDCTL_KEY_FILE"));
+                firstNonEmpty(flags.getString("cert-file"), environmentVariable("CERT_FILE"));
+        String key = firstNonEmpty(flags.getString("key-file"), environmentVariable("KEY_FILE"));
         if (certificate.isEmpty() != key.isEmpty()) {
             throw new ExitException(
                     ERROR,

@@ -94,7 +94,7 @@ record V2HelpFormatter(Command root, String version) {
 
     private static String defaultSuffix(Flag flag) {
         return switch (flag.type()) {
-            case BOOL, STRINGS -> "";
+            case BOOL, STRINGS, STRING_ARRAY -> "";
             case STRING ->
                     flag.defaultValue().isEmpty()
                             ? ""

@@ -3,6 +3,7 @@ package io.quorate.etcdctl.v2;
 import io.quorate.api.common.GoFormat;
 import io.quorate.api.common.JsonWriter;
 import io.quorate.api.common.Latin1Strings;
+import io.quorate.api.common.Product;
 import io.quorate.cli.Command;
 import io.quorate.cli.Invocation;
 import io.quorate.cli.terminal.ExitException;
@@ -123,9 +124,12 @@ final class V2MemberCommands {
                                                         + url))
                         .collect(Collectors.joining(","));
         terminal.println("");
-        terminal.println("ETCD_NAME=" + GoFormat.quote(name));
-        terminal.println("ETCD_INITIAL_CLUSTER=" + GoFormat.quote(initialCluster));
-        terminal.println("ETCD_INITIAL_CLUSTER_STATE=\"existing\"");
+        terminal.println(Product.CURRENT.serverPrefix() + "_NAME=" + GoFormat.quote(name));
+        terminal.println(
+                Product.CURRENT.serverPrefix()
+                        + "_INITIAL_CLUSTER="
+                        + GoFormat.quote(initialCluster));
+        terminal.println(Product.CURRENT.serverPrefix() + "_INITIAL_CLUSTER_STATE=\"existing\"");
     }
 
     private static void remove(Invocation invocation) {

@@ -1,5 +1,6 @@
 package io.quorate.etcdctl.v2;
 
+import io.quorate.api.common.Product;
 import io.quorate.cli.Command;
 import io.quorate.cli.Invocation;
 import io.quorate.cli.flag.Flag;
@@ -70,7 +71,7 @@ final class V2Program {
                     "Incorrect Usage. ", e, helpFormatter.rootHelp(globalFlagParser().flags()));
         }
         if (globalFlags.flags().contains("--version=true")) {
-            terminal.println("etcdctl version: " + version);
+            terminal.println(Product.CURRENT.client() + " version: " + version);
             terminal.println("API version: 2");
             return ExitException.SUCCESS;
         }
@@ -176,7 +177,7 @@ final class V2Program {
     }
 
     private int printHelp(String text) {
-        terminal.print(text);
+        terminal.print(Product.CURRENT.renameAll(text));
         return ExitException.SUCCESS;
     }
 }

@@ -58,6 +58,10 @@ final class ClockIT {
                     // Backups are restored to, and expire at, an absolute time.
                     "io/quorate/engine/backup/capture/ContinuousBackup",
                     "io/quorate/engine/server/automation/StoredBackups",
+                    // The time of a support archive, and the certificates that it says will expire.
+                    "io/quorate/engine/service/support/SupportCollector",
+                    "io/quorate/engine/server/support/ConfigurationReport",
+                    "io/quorate/engine/server/support/StoppedMemberArchive",
                     // The age of abandoned temporary files.
                     "io/quorate/backend/backupfile/FileBackupStoreProvider",
                     // Certificate validity periods.

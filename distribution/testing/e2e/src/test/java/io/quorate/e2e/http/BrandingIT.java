@@ -2,23 +2,27 @@ package io.quorate.e2e.http;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.quorate.api.common.JsonReader;
+import io.quorate.api.common.Product;
 import io.quorate.e2e.framework.Binaries;
 import io.quorate.e2e.framework.Exec;
 import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
+import io.quorate.e2e.framework.ReleaseArtifacts;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 
 /** Runs an installation whose product name needs escaping in HTML and in JSON. */
-@Tag("ci")
+@Tag("nightly")
 class BrandingIT {
     private static final String PRODUCT = "Äcme \"K&amp;V\" </title><b>Store";
 
@@ -41,7 +45,10 @@ class BrandingIT {
                         Map.of(),
                         "");
         assertEquals(0, copied.exitCode(), copied::stderr);
-        Files.writeString(home.resolve("lib/distribution.conf"), "Product: " + PRODUCT + " 1.2\n");
+        new Product(
+                        PRODUCT, "1.2", "etcd", "etcdctl", "etcdutl", "etcd", "etcd", "etcd", 2379,
+                        2380)
+                .write(home.resolve(Product.FILE));
         Member member =
                 members.create("branded", home.resolve("bin/etcd")).withEnv("QUORATE_AOT", "off");
         member.start();
@@ -55,6 +62,18 @@ class BrandingIT {
         Map<?, ?> fields = (Map<?, ?>) JsonReader.parse(line);
         assertEquals(PRODUCT, fields.get("product"));
         assertEquals("1.2", fields.get("product-version"));
+        assertEquals(1, member.metric("quorate_build_info", "version=\"1.2\""));
+        String versions =
+                Exec.run(
+                                Binaries.quorateEtcdctl(),
+                                "--endpoints=" + member.endpoint(),
+                                "--command-timeout=60s",
+                                "endpoint",
+                                "version")
+                        .stdout();
+        assertEquals(
+                member.endpoint() + ", " + PRODUCT + ", 1.2, " + ReleaseArtifacts.VERSION + "\n",
+                new String(versions.getBytes(ISO_8859_1), UTF_8));
 
         Browser browser = new Browser(members.newDirectory("downloads"));
         try {

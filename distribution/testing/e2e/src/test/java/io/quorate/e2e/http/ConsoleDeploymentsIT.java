@@ -10,6 +10,7 @@ import io.quorate.e2e.framework.Binaries;
 import io.quorate.e2e.framework.Cluster;
 import io.quorate.e2e.framework.Exec;
 import io.quorate.e2e.framework.Member;
+import io.quorate.e2e.framework.SupportArchives;
 import io.quorate.plugin.oidc.TestIssuer;
 import io.quorate.testing.Certificates;
 import io.quorate.testing.Wait;
@@ -138,18 +139,13 @@ final class ConsoleDeploymentsIT extends ConsoleFixture {
             open(member, "support");
             submitLogin("oidc", issuer.token("olga", "operators"))
                     .awaitText("footer", "olga")
-                    .click("Download support bundle");
-            var bundle =
-                    (Map<?, ?>)
-                            JsonReader.parse(
-                                    Files.readString(browser.awaitDownload("support.json")));
-            Files.delete(browser.awaitDownload("support.json"));
-            String settings =
-                    (String) ((Map<?, ?>) bundle.get("settings")).get("authentication-setting");
-            assertTrue(settings.contains("***"), settings);
+                    .click("Download support archive");
+            String archive = SupportArchives.read(browser.awaitDownload("support.zip")).toString();
+            Files.delete(browser.awaitDownload("support.zip"));
+            // The plugin declares none of its settings as secret.
             issuer.settings()
-                    .values()
-                    .forEach(value -> assertFalse(settings.contains(value), settings));
+                    .forEach((key, value) ->
+                            assertTrue(archive.contains("oidc." + key + "=" + value), key));
 
             browser.click("Keys")
                     .click("/secret")
@@ -292,9 +288,9 @@ final class ConsoleDeploymentsIT extends ConsoleFixture {
                 "support",
                 () ->
                         open(member, "support")
-                                .click("Download support bundle")
-                                .awaitDownload("support.json"));
-        Files.delete(browser.awaitDownload("support.json"));
+                                .click("Download support archive")
+                                .awaitDownload("support.zip"));
+        Files.delete(browser.awaitDownload("support.zip"));
         open(member, "watch").awaitText(".badge", "live");
         client.delete("/b/", "/b0");
         time("watch", () -> browser.awaitText("40,000 changes"));

@@ -8,6 +8,7 @@ import io.quorate.e2e.framework.Binaries;
 import io.quorate.e2e.framework.Exec;
 import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
+import io.quorate.e2e.framework.SupportArchives;
 
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -351,14 +352,14 @@ final class ConsoleIT {
     }
 
     @Test
-    void supportBundleContainsSettingsButNoSecrets() throws IOException {
-        openWithCleanState("support").awaitText("--bcrypt-cost 4").click("Download support bundle");
-        String supportBundle = Files.readString(browser.awaitDownload("support.json"));
+    void supportArchiveContainsSettingsButNoSecrets() throws IOException {
+        openWithCleanState("support")
+                .awaitText("--bcrypt-cost 4")
+                .click("Download support archive");
+        String archive = SupportArchives.read(browser.awaitDownload("support.zip")).toString();
         assertTrue(
-                supportBundle.contains("\"discovery-password\": \"***\"")
-                        && supportBundle.contains("xodus"),
-                supportBundle);
-        assertFalse(supportBundle.contains(SECRET));
+                archive.contains("--discovery-password=***") && archive.contains("xodus"), archive);
+        assertFalse(archive.contains(SECRET));
         // Keep local paths out of the documentation's screenshot.
         browser.eval(
                 "document.querySelectorAll('code.wrap').forEach("

@@ -58,7 +58,7 @@ class VendorGuideIT {
         assertTrue(
                 Pattern.compile(
                                 "^rocks\\s+storage"
-                                        + " \\(state\\)\\s+1\\.0\\.0\\s.*/server/plugins/rocks/",
+                                        + " \\(log, state\\)\\s+1\\.0\\.0\\s.*/server/plugins/rocks/",
                                 Pattern.MULTILINE)
                         .matcher(output)
                         .find(),
@@ -77,7 +77,7 @@ class VendorGuideIT {
         assertVendorBranding(project, output);
         Path executable = project.resolve("unpacked/bin/etcd");
         assertBehavesLikeFileBackend(executable);
-        boolean scenarioRan = FullDiskScenario.runScenario(members, executable, "file", "rocks");
+        boolean scenarioRan = FullDiskScenario.runScenario(members, executable, "rocks", "rocks");
         Assumptions.assumeTrue(
                 scenarioRan, "the full-disk scenario was skipped: mounting is not allowed");
     }
@@ -110,6 +110,7 @@ class VendorGuideIT {
                     members.start(
                             backend,
                             executable,
+                            "--storage-log=" + backend,
                             "--storage-state=" + backend,
                             "--snapshot-count=5",
                             "--snapshot-catchup-entries=20");

@@ -1,6 +1,7 @@
 package io.quorate.engine.node.config;
 
 import io.quorate.api.common.EtcdRelease;
+import io.quorate.api.common.Product;
 
 import java.io.IOException;
 import java.io.InputStream;
@@ -24,6 +25,19 @@ public final class ServerVersion {
         return Optional.ofNullable(ServerVersion.class.getModule().getDescriptor())
                 .flatMap(ModuleDescriptor::rawVersion)
                 .orElseGet(ServerVersion::mavenVersion);
+    }
+
+    /** Returns the version of the product: the vendor's, or else the {@link #release}. */
+    public static String productVersion() {
+        return Product.CURRENT.version().isEmpty() ? release() : Product.CURRENT.version();
+    }
+
+    /** Returns {@code Quorate 1.0.0}, or {@code Acme Store 2.1.0 (Quorate 1.0.0)}. */
+    public static String describeProduct() {
+        Product product = Product.CURRENT;
+        String quorate = Product.STANDARD.title() + " " + release();
+        if (product.version().isEmpty()) return quorate;
+        return product.title() + " " + product.version() + " (" + quorate + ")";
     }
 
     /** Unlike the manifest, this file is kept when an application shades the server. */

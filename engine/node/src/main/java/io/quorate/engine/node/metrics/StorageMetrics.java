@@ -22,7 +22,14 @@ public final class StorageMetrics {
     private final Histogram commitRebalanceDuration;
     private final Histogram commitSpillDuration;
 
+    /** Only the log's writer changes it. */
+    private volatile double recentFsyncNanos;
+
     public StorageMetrics(MetricRegistry metrics) {
+        metrics.gauge(
+                "quorate_disk_recent_fsync_seconds",
+                "A moving average of the last 16 or so fsyncs of the Raft log.",
+                () -> recentFsyncNanos / 1e9);
         fsyncDuration =
                 metrics.histogram(
                         "etcd_disk_wal_fsync_duration_seconds",
@@ -62,6 +69,8 @@ public final class StorageMetrics {
         switch (timing) {
             case LOG_FSYNC -> {
                 fsyncDuration.observeNanos(nanos);
+                double average = recentFsyncNanos;
+                recentFsyncNanos = average + (nanos - average) / 16;
                 if (nanos > SLOW_FSYNC.toNanos()) {
                     LOG.log(
                             WARNING,

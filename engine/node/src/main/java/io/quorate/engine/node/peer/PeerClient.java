@@ -6,6 +6,7 @@ import io.quorate.engine.state.model.Member;
 import io.quorate.engine.state.mvcc.KvHash;
 import io.quorate.engine.v2store.V2StoreHash;
 
+import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -94,6 +95,14 @@ public interface PeerClient extends AutoCloseable {
 
     /** Returns a peer's replication progress. etcd does not support this request. */
     CompletableFuture<PeerProgress> progress(Member peer);
+
+    /**
+     * Returns the body of a peer's response to a GET, which has at most 1 MiB. It serves the
+     * support archive, and is unsupported by default.
+     */
+    default CompletableFuture<byte[]> fetch(Member peer, String path, Duration timeout) {
+        return CompletableFuture.failedFuture(new UnsupportedRequestException(path));
+    }
 
     /** Fails the requests in flight and all later ones. Idempotent. */
     @Override

@@ -6,6 +6,7 @@ package io.quorate.engine.node.peer;
  * @param dbBytes the size of its state on disk
  * @param clockMillis its wall clock, in milliseconds since the epoch
  * @param release its Quorate release; empty if it is not reported
+ * @param product the product and its version, for display; empty if it is not reported
  * @param backend the name of its storage backend; empty if it is not reported
  * @param replica whether it is a read replica
  * @param priority the leader priority that it advertises
@@ -17,6 +18,7 @@ public record PeerProgress(
         long dbBytes,
         long clockMillis,
         String release,
+        String product,
         String backend,
         boolean replica,
         int priority) {}

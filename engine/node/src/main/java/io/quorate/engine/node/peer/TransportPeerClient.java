@@ -293,6 +293,11 @@ public final class TransportPeerClient implements PeerClient {
     }
 
     @Override
+    public CompletableFuture<byte[]> fetch(Member peer, String path, Duration timeout) {
+        return fallback.fetch(peer, path, timeout);
+    }
+
+    @Override
     public void close() {
         synchronized (this) {
             closed = true;

@@ -11,7 +11,8 @@ import java.util.Map;
 
 /**
  * Detects heartbeats that are sent more than two intervals after the previous one to the same
- * member, which indicates an overloaded leader. Confined to the Raft thread.
+ * member, which indicates an overloaded leader. Heartbeats do not wait for the disk. Confined to
+ * the Raft thread.
  */
 public final class HeartbeatDelayDetector {
     private static final System.Logger LOG = LogFields.logger("io.quorate.engine.node");
@@ -40,7 +41,7 @@ public final class HeartbeatDelayDetector {
         LOG.log(
                 WARNING,
                 "leader failed to send out heartbeat on time; took too long, leader is overloaded"
-                        + " likely from slow disk",
+                        + " likely from a lack of CPU time",
                 LogFields.of(
                         "to",
                         Long.toHexString(to),

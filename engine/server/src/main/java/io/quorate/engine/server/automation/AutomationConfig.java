@@ -34,7 +34,7 @@ public final class AutomationConfig {
 
     /** Names the member after the first label of the host name, unless it has a name. */
     public static ServerConfig withName(ServerConfig config) {
-        if (isSetByOperator(config, NAME)) return config;
+        if (!NAME.isDefault(config.get(NAME))) return config;
         try {
             // Unlike getLocalHost, this works while the name is not in DNS.
             Path file = Path.of("/proc/sys/kernel/hostname");

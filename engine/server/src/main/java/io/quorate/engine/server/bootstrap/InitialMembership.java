@@ -75,6 +75,11 @@ public final class InitialMembership {
         return new InitialMembership(members, config.get(INITIAL_CLUSTER_TOKEN), name, true);
     }
 
+    /** Returns this member's name in the list, which discovery may have generated. */
+    public String localName() {
+        return localName;
+    }
+
     /** Returns the token that distinguishes clusters with the same members. */
     public String token() {
         return token;

@@ -36,6 +36,7 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Collectors;
 
 /**
@@ -115,6 +116,15 @@ public record DiscoverySelection(String plugin, Map<String, String> settings) {
         private boolean isRequested(Configuration values) {
             return values.hasValue(selectingFlag);
         }
+    }
+
+    /** Returns the flag of etcd's that has the same meaning as a setting of a built-in plugin. */
+    public static Optional<Setting<?>> flagOf(String plugin, String key) {
+        return Arrays.stream(DiscoveryMethod.values())
+                .filter(method -> method.plugin.equals(plugin))
+                .flatMap(method -> method.settingFlags.stream())
+                .filter(flag -> DiscoveryMethod.settingName(flag.name()).equals(key))
+                .findAny();
     }
 
     /** Returns the flags that each select a way to find the initial members. */

@@ -48,6 +48,7 @@ import static io.quorate.engine.settings.SecuritySettings.TRUSTED_CA_FILE;
 
 import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.MemberUrl;
+import io.quorate.api.common.Product;
 import io.quorate.api.tls.TlsConfig;
 import io.quorate.api.tls.TlsPolicy;
 import io.quorate.engine.service.policy.RequestLimit;
@@ -88,7 +89,7 @@ public record ServerConfig(Configuration settings, Launch launch) {
     }
 
     public Path dataDir() {
-        return get(DATA_DIR).orElseGet(() -> Path.of(get(NAME) + ".etcd"));
+        return get(DATA_DIR).orElseGet(() -> Path.of(Product.CURRENT.defaultDataDir(get(NAME))));
     }
 
     /** Returns the URLs of all client listeners, whether gRPC, HTTP or both. */
@@ -212,7 +213,6 @@ public record ServerConfig(Configuration settings, Launch launch) {
      *
      * @param commandLine shown without authentication at {@code /debug/vars}
      * @param changedFlags the values of the flags that differ from their default, by name
-     * @param productName the name of the distribution
      * @param memoryLimitBytes the limit on the process's memory for which the JVM was sized; 0 if
      *     there is none
      * @param embedded whether the member shares its JVM with an application, so that {@code
@@ -221,15 +221,10 @@ public record ServerConfig(Configuration settings, Launch launch) {
     public record Launch(
             List<String> commandLine,
             Map<String, String> changedFlags,
-            String productName,
             long memoryLimitBytes,
             boolean embedded) {
-        /** The name of the standard distribution. */
-        public static final String DEFAULT_PRODUCT_NAME = "Quorate";
-
         /** A member that has no command line. */
-        public static final Launch EMBEDDED =
-                new Launch(List.of("etcd"), Map.of(), DEFAULT_PRODUCT_NAME, 0, true);
+        public static final Launch EMBEDDED = new Launch(List.of("etcd"), Map.of(), 0, true);
 
         public Launch {
             commandLine = List.copyOf(commandLine);

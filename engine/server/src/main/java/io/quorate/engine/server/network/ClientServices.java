@@ -38,6 +38,7 @@ import io.quorate.engine.service.http.HttpRoutes;
 import io.quorate.engine.service.pipeline.Credentials;
 import io.quorate.engine.service.pipeline.Pipeline;
 import io.quorate.engine.service.pipeline.ShutdownPhase;
+import io.quorate.engine.service.support.SupportCollector;
 import io.quorate.engine.service.tracing.Tracer;
 import io.quorate.engine.service.v3.V3Services;
 
@@ -75,13 +76,16 @@ public final class ClientServices {
             HttpExtensions extensions,
             MetricRegistry metrics,
             Pipeline pipeline,
-            Optional<Tracer> tracer) {
+            Optional<Tracer> tracer,
+            SupportCollector support) {
         this.config = config;
         this.node = node;
         this.routes = routes;
         this.metrics = metrics;
         this.pipeline = pipeline;
-        this.services = V3Services.create(node, pipeline, config.settings(), tracer, metrics);
+        this.services =
+                V3Services.create(
+                        node, pipeline, config.settings(), tracer, Optional.of(support), metrics);
         this.hostNames = extensions.hostNames();
         this.originPolicy = new OriginPolicy(config.get(CORS), hostNames);
         HttpHandler gatewayHandler =
@@ -91,7 +95,8 @@ public final class ClientServices {
                         gatewayHandler,
                         new HostAllowlistFilter(config.get(HOST_WHITELIST)),
                         new CorsFilter(config.get(CORS), extensions.hostNames()));
-        this.httpHandler = filteredGateway.orElse(extensions.open(createExtensionHost(extensions)));
+        this.httpHandler =
+                filteredGateway.orElse(extensions.open(createExtensionHost(extensions, support)));
         this.registry = createDiscoveryService();
     }
 
@@ -201,7 +206,7 @@ public final class ClientServices {
                 this::hasUnusedCertificateUser);
     }
 
-    private ExtensionHost createExtensionHost(HttpExtensions extensions) {
+    private ExtensionHost createExtensionHost(HttpExtensions extensions, SupportCollector support) {
         return new ExtensionHost(
                 node,
                 metrics,
@@ -213,7 +218,8 @@ public final class ClientServices {
                                 node.memory().requests(),
                                 request -> false),
                 config.get(BCRYPT_COST),
-                extensions::serverInfo);
+                extensions::serverInfo,
+                support);
     }
 
     /**

@@ -39,6 +39,7 @@ final class EtcdRequestClassifier implements ServerMemory.RequestClassifier {
                     "/etcdserverpb.Maintenance/Snapshot",
                     "/etcdserverpb.Maintenance/Status",
                     "/grpc.health.v1.Health/Check",
+                    "/quorate.Support/Archive",
                     "/v3/auth/authenticate",
                     "/v3/kv/compaction",
                     "/v3/kv/deleterange",

@@ -17,6 +17,7 @@ import io.quorate.api.optional.OptionalModules;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.plugin.PluginOrigin;
 import io.quorate.engine.server.plugin.PluginRegistry;
+import io.quorate.engine.server.support.ConfigurationReport;
 import io.quorate.engine.service.extension.ExtensionHost;
 import io.quorate.engine.service.extension.HttpExtension;
 import io.quorate.engine.service.extension.ServerInfo;
@@ -121,14 +122,13 @@ public final class HttpExtensions {
     }
 
     /** Returns the server information that extensions may display. */
-    ServerInfo serverInfo() {
+    public ServerInfo serverInfo() {
         return new ServerInfo(
                 config.dataDir(),
                 MemberSettings.effectiveQuotaBytes(config.settings()),
                 hostNames(),
                 plugins.list().stream().map(HttpExtensions::toPluginInfo).toList(),
-                config.launch().changedFlags(),
-                config.launch().productName(),
+                new ConfigurationReport(config, plugins).changedFlags(),
                 config.storage().backendName(),
                 enabledExtensions.stream()
                         .map(HttpExtension::name)

@@ -55,7 +55,7 @@ public final class PeerHttpServer implements HttpFallback, AutoCloseable {
     /**
      * Starts serving. Requests that arrive earlier wait for this call.
      *
-     * @param optionalEndpoints those of automatic membership and of the CA, if they are configured
+     * @param optionalEndpoints those of the support archive, automatic membership and the CA
      */
     public void start(HttpRoutes routes, List<HttpService> optionalEndpoints) {
         endpoints.complete(routing -> {

@@ -109,6 +109,7 @@ final class OfflineStores implements AutoCloseable {
                 directory,
                 Stores.settings(storage, plugins, plugin, part),
                 Stores.memoryBudgetBytes(storageBytes, part),
+                0,
                 backgroundExecutor,
                 (timing, nanos) -> {},
                 failure -> {},

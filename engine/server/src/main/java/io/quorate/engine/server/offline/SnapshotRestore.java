@@ -48,7 +48,8 @@ import java.util.stream.IntStream;
  */
 public final class SnapshotRestore {
     /** The default peer URL. */
-    public static final String DEFAULT_PEER_URL = "http://localhost:2380";
+    public static final String DEFAULT_PEER_URL =
+            ClusteringSettings.INITIAL_ADVERTISE_PEER_URLS.defaultValue();
 
     /** The default initial cluster, which has a single member. */
     public static final String DEFAULT_CLUSTER = ClusteringSettings.INITIAL_CLUSTER.defaultValue();

@@ -39,12 +39,7 @@ public final class AdmissionChainFactory {
             ServerConfig config, PluginRegistry registry, MetricRegistry metrics) {
         List<String> names = config.get(ADMISSION_PLUGIN);
         if (names.isEmpty()) return Optional.empty();
-        String transport = config.get(TRANSPORT);
-        if (registry.transport(transport).supportsEtcdPeers()) {
-            throw new ConfigException(
-                    "--admission-plugin cannot be used with --transport=%s, because etcd members would accept any write; replace all etcd members and change the transport first"
-                            .formatted(transport));
-        }
+        checkTransport(config, registry);
         SequencedMap<String, AdmissionController> controllers = new LinkedHashMap<>();
         try {
             for (String name : names) {
@@ -79,5 +74,16 @@ public final class AdmissionChainFactory {
                     settings.rejectUnknown();
                     return controller;
                 });
+    }
+
+    /** Throws {@link ConfigException} if there are such plugins, and etcd members are admitted. */
+    public static void checkTransport(ServerConfig config, PluginRegistry registry) {
+        if (config.get(ADMISSION_PLUGIN).isEmpty()) return;
+        String transport = config.get(TRANSPORT);
+        if (registry.transport(transport).supportsEtcdPeers()) {
+            throw new ConfigException(
+                    "--admission-plugin cannot be used with --transport=%s, because etcd members would accept any write; replace all etcd members and change the transport first"
+                            .formatted(transport));
+        }
     }
 }

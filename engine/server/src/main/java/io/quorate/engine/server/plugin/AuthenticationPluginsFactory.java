@@ -36,12 +36,7 @@ public final class AuthenticationPluginsFactory {
             ServerConfig config, PluginRegistry registry, long memoryBytes) {
         if (config.get(AUTHENTICATION_PLUGIN).isEmpty()) return Optional.empty();
 
-        String transport = config.get(TRANSPORT);
-        if (registry.transport(transport).supportsEtcdPeers()) {
-            throw new ConfigException(
-                    "--authentication-plugin cannot be used with --transport=%s, because etcd members cannot authorize external users; replace all etcd members and change the transport first"
-                            .formatted(transport));
-        }
+        checkTransport(config, registry);
         SequencedMap<String, Authenticator> authenticators = new LinkedHashMap<>();
         try {
             for (String name : config.get(AUTHENTICATION_PLUGIN)) {
@@ -86,5 +81,16 @@ public final class AuthenticationPluginsFactory {
                 memoryBytes / 2,
                 InstantSource.system(),
                 System::nanoTime);
+    }
+
+    /** Throws {@link ConfigException} if there are such plugins, and etcd members are admitted. */
+    public static void checkTransport(ServerConfig config, PluginRegistry registry) {
+        if (config.get(AUTHENTICATION_PLUGIN).isEmpty()) return;
+        String transport = config.get(TRANSPORT);
+        if (registry.transport(transport).supportsEtcdPeers()) {
+            throw new ConfigException(
+                    "--authentication-plugin cannot be used with --transport=%s, because etcd members cannot authorize external users; replace all etcd members and change the transport first"
+                            .formatted(transport));
+        }
     }
 }

@@ -52,7 +52,7 @@ public final class PluginCalls {
     public static <T> T configure(String kind, Plugin plugin, Supplier<T> call) {
         try {
             return Objects.requireNonNull(call.get(), "it returned null");
-        } catch (IllegalArgumentException e) {
+        } catch (IllegalArgumentException | DiscoveryException e) {
             throw new ConfigException(String.valueOf(e.getMessage()), e);
         } catch (Throwable e) {
             throw pluginFailure(kind, plugin, "read its settings", e);

@@ -2,6 +2,8 @@ package io.quorate.engine.server.plugin;
 
 import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.MemberScope;
+import io.quorate.engine.settings.PluginOptions;
+import io.quorate.engine.settings.Setting;
 import io.quorate.spi.loader.LinkageErrors;
 import io.quorate.spi.loader.PluginBundle;
 import io.quorate.spi.plugin.ClosestMatch;
@@ -10,6 +12,7 @@ import io.quorate.spi.plugin.Plugin;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.ServiceConfigurationError;
 import java.util.ServiceLoader;
 import java.util.Set;
@@ -19,6 +22,7 @@ import java.util.function.Function;
 /** The installed plugins of one kind, by name. */
 final class PluginCatalog<P extends Plugin> {
     private final String kindName;
+    private final Optional<Setting<PluginOptions>> settingsFlag;
     private final Class<P> service;
     private final Function<P, SpiVersion> spiVersionOf;
     private final SpiVersion serverSpiVersion;
@@ -28,15 +32,18 @@ final class PluginCatalog<P extends Plugin> {
      * Creates an empty catalog.
      *
      * @param kindName the name of the kind, for messages
+     * @param settingsFlag the flag that configures these plugins, if they have settings
      * @param spiVersionOf returns the SPI version that a plugin was compiled against
      * @param serverSpiVersion the SPI version of this server
      */
     PluginCatalog(
             String kindName,
+            Optional<Setting<PluginOptions>> settingsFlag,
             Class<P> service,
             Function<P, SpiVersion> spiVersionOf,
             SpiVersion serverSpiVersion) {
         this.kindName = kindName;
+        this.settingsFlag = settingsFlag;
         this.service = service;
         this.spiVersionOf = spiVersionOf;
         this.serverSpiVersion = serverSpiVersion;
@@ -140,6 +147,10 @@ final class PluginCatalog<P extends Plugin> {
 
     String kindName() {
         return kindName;
+    }
+
+    Optional<Setting<PluginOptions>> settingsFlag() {
+        return settingsFlag;
     }
 
     Class<P> service() {

@@ -1,10 +1,22 @@
 package io.quorate.engine.server.plugin;
 
+import static io.quorate.engine.settings.BackupSettings.BACKUP_SETTING;
+import static io.quorate.engine.settings.PluginSettings.ADMISSION_SETTING;
+import static io.quorate.engine.settings.PluginSettings.AUTHENTICATION_SETTING;
+import static io.quorate.engine.settings.PluginSettings.DISCOVERY_SETTING;
+import static io.quorate.engine.settings.PluginSettings.SERVICE_SETTING;
+import static io.quorate.engine.settings.PluginSettings.STORAGE_SETTING;
+import static io.quorate.engine.settings.PluginSettings.TRANSPORT_SETTING;
+import static io.quorate.engine.settings.PolicySettings.AUDIT_SETTING;
+import static io.quorate.engine.settings.WitnessSettings.WITNESS_SETTING;
+
 import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.MemberScope;
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.api.optional.OptionalModules;
 import io.quorate.engine.server.config.ServerConfig;
+import io.quorate.engine.settings.PluginOptions;
+import io.quorate.engine.settings.Setting;
 import io.quorate.engine.state.schema.Keyspaces;
 import io.quorate.spi.admission.AdmissionProvider;
 import io.quorate.spi.audit.AuditProvider;
@@ -54,12 +66,14 @@ public final class PluginRegistry {
     private final PluginCatalog<StorageProvider> storageCatalog =
             new PluginCatalog<>(
                     "storage",
+                    Optional.of(STORAGE_SETTING),
                     StorageProvider.class,
                     plugin -> new SpiVersion(plugin.spiMajor(), plugin.spiMinor()),
                     new SpiVersion(StorageProvider.SPI_MAJOR, StorageProvider.SPI_MINOR));
     private final PluginCatalog<StorageDecoratorProvider> decoratorCatalog =
             new PluginCatalog<>(
                     "storage decorator",
+                    Optional.of(STORAGE_SETTING),
                     StorageDecoratorProvider.class,
                     plugin -> new SpiVersion(plugin.spiMajor(), plugin.spiMinor()),
                     new SpiVersion(StorageProvider.SPI_MAJOR, StorageProvider.SPI_MINOR));
@@ -70,6 +84,7 @@ public final class PluginRegistry {
                     ? Optional.of(
                             new PluginCatalog<>(
                                     "service",
+                                    Optional.of(SERVICE_SETTING),
                                     ServiceProvider.class,
                                     plugin -> new SpiVersion(plugin.spiMajor(), plugin.spiMinor()),
                                     new SpiVersion(
@@ -79,24 +94,28 @@ public final class PluginRegistry {
     private final PluginCatalog<TransportProvider> transportCatalog =
             new PluginCatalog<>(
                     "transport",
+                    Optional.of(TRANSPORT_SETTING),
                     TransportProvider.class,
                     plugin -> new SpiVersion(plugin.spiMajor(), plugin.spiMinor()),
                     new SpiVersion(TransportProvider.SPI_MAJOR, TransportProvider.SPI_MINOR));
     private final PluginCatalog<AdmissionProvider> admissionCatalog =
             new PluginCatalog<>(
                     "admission",
+                    Optional.of(ADMISSION_SETTING),
                     AdmissionProvider.class,
                     plugin -> new SpiVersion(plugin.spiMajor(), plugin.spiMinor()),
                     new SpiVersion(AdmissionProvider.SPI_MAJOR, AdmissionProvider.SPI_MINOR));
     private final PluginCatalog<DiscoveryProvider> discoveryCatalog =
             new PluginCatalog<>(
                     "discovery",
+                    Optional.of(DISCOVERY_SETTING),
                     DiscoveryProvider.class,
                     plugin -> new SpiVersion(plugin.spiMajor(), plugin.spiMinor()),
                     new SpiVersion(DiscoveryProvider.SPI_MAJOR, DiscoveryProvider.SPI_MINOR));
     private final PluginCatalog<AuthenticationProvider> authenticationCatalog =
             new PluginCatalog<>(
                     "authentication",
+                    Optional.of(AUTHENTICATION_SETTING),
                     AuthenticationProvider.class,
                     plugin -> new SpiVersion(plugin.spiMajor(), plugin.spiMinor()),
                     new SpiVersion(
@@ -104,24 +123,28 @@ public final class PluginRegistry {
     private final PluginCatalog<AuditProvider> auditCatalog =
             new PluginCatalog<>(
                     "audit",
+                    Optional.of(AUDIT_SETTING),
                     AuditProvider.class,
                     plugin -> new SpiVersion(plugin.spiMajor(), plugin.spiMinor()),
                     new SpiVersion(AuditProvider.SPI_MAJOR, AuditProvider.SPI_MINOR));
     private final PluginCatalog<BackupStoreProvider> backupCatalog =
             new PluginCatalog<>(
                     "backup",
+                    Optional.of(BACKUP_SETTING),
                     BackupStoreProvider.class,
                     plugin -> new SpiVersion(plugin.spiMajor(), plugin.spiMinor()),
                     new SpiVersion(BackupStoreProvider.SPI_MAJOR, BackupStoreProvider.SPI_MINOR));
     private final PluginCatalog<WitnessStoreProvider> witnessCatalog =
             new PluginCatalog<>(
                     "witness",
+                    Optional.of(WITNESS_SETTING),
                     WitnessStoreProvider.class,
                     plugin -> new SpiVersion(plugin.spiMajor(), plugin.spiMinor()),
                     new SpiVersion(WitnessStoreProvider.SPI_MAJOR, WitnessStoreProvider.SPI_MINOR));
     private final PluginCatalog<CryptoProvider> cryptoCatalog =
             new PluginCatalog<>(
                     "cryptography",
+                    Optional.empty(),
                     CryptoProvider.class,
                     plugin -> new SpiVersion(plugin.spiMajor(), plugin.spiMinor()),
                     new SpiVersion(CryptoProvider.SPI_MAJOR, CryptoProvider.SPI_MINOR));
@@ -190,6 +213,35 @@ public final class PluginRegistry {
      */
     public Settings settings(String role, Plugin provider, Map<String, String> values) {
         return new Settings(role + " " + provider.name(), values, metrics.of(provider));
+    }
+
+    /**
+     * Returns the declarations of all plugins that a flag such as {@code --audit-setting} reaches.
+     */
+    public List<DeclaredSettings> declaredSettings(Setting<?> flag) {
+        List<DeclaredSettings> declared = new ArrayList<>();
+        for (PluginCatalog<?> catalog : catalogs) {
+            if (catalog.settingsFlag().filter(flag::equals).isEmpty()) continue;
+            for (Plugin plugin : catalog.all()) {
+                declared.addAll(DeclaredSettings.of(catalog.kindName(), plugin));
+            }
+        }
+        return declared;
+    }
+
+    /** Like {@link #declaredSettings(Setting)}, for the plugin with the given name, if any. */
+    public List<DeclaredSettings> declaredSettings(Setting<?> flag, String name) {
+        return declaredSettings(flag).stream()
+                .filter(declared -> declared.plugin().name().equals(name))
+                .toList();
+    }
+
+    /** Returns the flags that configure plugins. */
+    public List<Setting<PluginOptions>> settingsFlags() {
+        return catalogs.stream()
+                .flatMap(catalog -> catalog.settingsFlag().stream())
+                .distinct()
+                .toList();
     }
 
     /** Returns the metrics that the plugins publish. */
@@ -358,6 +410,14 @@ public final class PluginRegistry {
     @SuppressWarnings("exports") // Called only once the service host has been found.
     public ServiceProvider service(String name) {
         return serviceCatalog.orElseThrow().find(name);
+    }
+
+    /** Like {@link #service}, also in a build without the service SPI. */
+    Plugin servicePlugin(String name) {
+        PluginCatalog<?> catalog =
+                serviceCatalog.orElseThrow(
+                        () -> OptionalModules.missing("engine/service-host", "--service-plugin"));
+        return catalog.find(name);
     }
 
     /** Returns the backup store plugins. */

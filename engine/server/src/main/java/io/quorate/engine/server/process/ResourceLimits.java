@@ -5,6 +5,7 @@ import static io.quorate.engine.settings.MemberSettings.MAX_REQUEST_BYTES;
 import static io.quorate.engine.settings.MemberSettings.MEMORY_MLOCK;
 import static io.quorate.engine.settings.MemberSettings.NAME;
 import static io.quorate.engine.settings.PolicySettings.MEMORY_LIMIT;
+import static io.quorate.engine.settings.PolicySettings.STORAGE_NATIVE_MEMORY;
 
 import static java.lang.System.Logger.Level.WARNING;
 
@@ -64,6 +65,14 @@ public final class ResourceLimits {
         return new MemberScope(heapBytes, ResourceLimits.class.getClassLoader());
     }
 
+    /**
+     * Returns the memory outside the heap that {@code bin/etcd} has left for the storage plugins.
+     */
+    public static long nativeStorageBytes(ServerConfig config) {
+        if (config.launch().embedded() || config.get(STORAGE_NATIVE_MEMORY) == 0) return 0;
+        return Long.getLong("quorate.memory.native", 0);
+    }
+
     /** Returns an embedded member's budget in bytes. A limit of 0 selects the default. */
     static long budget(long limit, long heap) {
         long bytes = limit > 0 ? limit : Math.clamp(heap / 4, MIN_HEAP_BYTES, DEFAULT_BUDGET_BYTES);
@@ -93,6 +102,11 @@ public final class ResourceLimits {
         ServerConfig.Launch launch = config.launch();
         long limitBytes = launch.embedded() ? config.get(MEMORY_LIMIT) : launch.memoryLimitBytes();
         checkMemory(limitBytes, heapBytes, maxRequestBytes);
+        if (config.get(STORAGE_NATIVE_MEMORY) > 0 && nativeStorageBytes(config) == 0) {
+            LOG.log(
+                    WARNING,
+                    "--storage-native-memory has no effect; it needs a standalone server with a memory limit of more than 256MiB");
+        }
         checkFileDescriptors(FileDescriptors.limit());
         checkAttributes(config.get(NAME), MemberUrl.toStrings(config.get(ADVERTISE_CLIENT_URLS)));
     }

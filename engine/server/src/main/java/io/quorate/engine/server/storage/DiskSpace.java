@@ -4,6 +4,8 @@ import io.quorate.api.common.Platform;
 import io.quorate.spi.storage.StorageException;
 
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
@@ -39,5 +41,13 @@ public final class DiskSpace {
                                     available >> 20),
                     null);
         }
+    }
+
+    /** Returns the size of the files in a directory tree, which may change meanwhile. */
+    public static long sizeOf(Path path) {
+        if (!Files.isDirectory(path, LinkOption.NOFOLLOW_LINKS)) return path.toFile().length();
+        return DataDirectory.listNames(path).stream()
+                .mapToLong(name -> sizeOf(path.resolve(name)))
+                .sum();
     }
 }

@@ -268,4 +268,9 @@ public record MemberLayout(Path dataDir, Optional<Path> configuredWalDir) {
             throw StorageException.of("cannot read the attributes of " + directory, e);
         }
     }
+
+    /** Returns the directories that a member may delete, and that can each be a mount point. */
+    public List<Path> dataDirectories() {
+        return List.of(dataDir(), memberDir(), stateDir(), configuredLogDir());
+    }
 }

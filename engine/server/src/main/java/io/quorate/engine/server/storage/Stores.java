@@ -85,16 +85,26 @@ public final class Stores implements AutoCloseable {
             long storageBytes,
             ObjLongConsumer<StorageEnv.Timing> timingObserver,
             Consumer<StorageException> failureHandler) {
+        return open(config, directory, plugins, storageBytes, 0, timingObserver, failureHandler);
+    }
+
+    /**
+     * Opens the stores with additional memory outside the heap.
+     *
+     * @param nativeBytes that memory, of which the log gets an eighth
+     */
+    public static Stores open(
+            ServerConfig.Storage config,
+            DataDirectory directory,
+            PluginRegistry plugins,
+            long storageBytes,
+            long nativeBytes,
+            ObjLongConsumer<StorageEnv.Timing> timingObserver,
+            Consumer<StorageException> failureHandler) {
         StoragePlugin logPlugin = selectedPlugin(config, plugins, Part.LOG);
         StoragePlugin statePlugin = selectedPlugin(config, plugins, Part.STATE);
-        rejectUnusedSettings(config, plugins);
-        checkNonDurablePlugin(logPlugin, Part.LOG, directory.logDir());
-        checkNonDurablePlugin(statePlugin, Part.STATE, directory.stateDir());
+        requireOpenable(config, directory, plugins, logPlugin, statePlugin);
         boolean isNewState = lacksFormatMarker(statePlugin, directory.stateDir());
-        boolean hasState = !MemberLayout.listData(directory.stateDir()).isEmpty();
-        if (hasState && lacksFormatMarker(logPlugin, directory.logDir())) {
-            throw missingPartException(Part.LOG, directory.logDir(), directory.stateDir());
-        }
         directory.createDirectories();
         ExecutorService background =
                 Executors.newCachedThreadPool(
@@ -107,17 +117,21 @@ public final class Stores implements AutoCloseable {
                         directory.logDir(),
                         settings(config, plugins, logPlugin, Part.LOG),
                         memoryBudgetBytes(storageBytes, Part.LOG),
+                        nativeBytes / 8,
                         background,
                         timingObserver,
-                        failureHandler);
+                        failureHandler,
+                        false);
         Env stateEnv =
                 new Env(
                         directory.stateDir(),
                         settings(config, plugins, statePlugin, Part.STATE),
                         memoryBudgetBytes(storageBytes, Part.STATE),
+                        nativeBytes / 8 * 7,
                         background,
                         timingObserver,
-                        failureHandler);
+                        failureHandler,
+                        false);
         CompletableFuture<Void> mayOpenState = new CompletableFuture<>();
         CompletableFuture<StateStore> stateFuture =
                 mayOpenState.thenApplyAsync(
@@ -156,6 +170,22 @@ public final class Stores implements AutoCloseable {
                 throw cause;
             }
             throw e;
+        }
+    }
+
+    /** Makes the checks of {@link #open} that need no lock, and changes nothing. */
+    public static void requireOpenable(
+            ServerConfig.Storage config,
+            DataDirectory directory,
+            PluginRegistry plugins,
+            StoragePlugin logPlugin,
+            StoragePlugin statePlugin) {
+        rejectUnusedSettings(config, plugins);
+        checkNonDurablePlugin(logPlugin, Part.LOG, directory.logDir());
+        checkNonDurablePlugin(statePlugin, Part.STATE, directory.stateDir());
+        boolean hasState = !MemberLayout.listData(directory.stateDir()).isEmpty();
+        if (hasState && lacksFormatMarker(logPlugin, directory.logDir())) {
+            throw missingPartException(Part.LOG, directory.logDir(), directory.stateDir());
         }
     }
 
@@ -283,7 +313,7 @@ public final class Stores implements AutoCloseable {
      * Selects the settings for one part. {@code log.x} and {@code state.x} apply to only that part,
      * under the name {@code x}; all others apply to both.
      */
-    static Map<String, String> settingsForPart(Map<String, String> values, Part part) {
+    public static Map<String, String> settingsForPart(Map<String, String> values, Part part) {
         Map<String, String> result = new TreeMap<>();
         values.forEach((key, value) -> {
             boolean isLogSetting = key.startsWith("log.");
@@ -425,6 +455,7 @@ public final class Stores implements AutoCloseable {
             Path directory,
             Settings settings,
             long memoryBudgetBytes,
+            long nativeMemoryBytes,
             Executor background,
             ObjLongConsumer<Timing> timingObserver,
             Consumer<StorageException> failureHandler,
@@ -432,7 +463,7 @@ public final class Stores implements AutoCloseable {
             implements StorageEnv {
         private static final FileIo FILES = new NioFileIo();
 
-        /** Creates an environment in which a damaged log is an error. */
+        /** Creates an environment without native memory, in which a damaged log is an error. */
         public Env(
                 Path directory,
                 Settings settings,
@@ -444,6 +475,7 @@ public final class Stores implements AutoCloseable {
                     directory,
                     settings,
                     memoryBudgetBytes,
+                    0,
                     background,
                     timingObserver,
                     failureHandler,

@@ -23,6 +23,7 @@ import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.StorageException;
 
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -113,11 +114,16 @@ final class MemberConverter {
 
     private void requireSpace(DataDirectory target, long databaseBytes) throws IOException {
         long v2Bytes = v2State.map(state -> state.store().memoryBytes()).orElse(0L);
+        requireSpace(
+                target.logDir(), member.logBytes(), target.stateDir(), databaseBytes + v2Bytes);
+    }
+
+    /** Checks that etcd's data of the given sizes will fit in two existing directories. */
+    static void requireSpace(Path logDir, long logBytes, Path stateDir, long databaseBytes)
+            throws IOException {
         DiskSpace.require(
                 "the takeover",
-                Map.of(
-                        target.logDir(), withOverhead(member.logBytes()),
-                        target.stateDir(), withOverhead(databaseBytes + v2Bytes)));
+                Map.of(logDir, withOverhead(logBytes), stateDir, withOverhead(databaseBytes)));
     }
 
     private static long withOverhead(long bytes) {

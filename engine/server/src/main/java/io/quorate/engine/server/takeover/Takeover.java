@@ -16,6 +16,7 @@ import io.quorate.engine.formats.datadir.EtcdMember;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.plugin.PluginRegistry;
 import io.quorate.engine.server.storage.DataDirectory;
+import io.quorate.engine.server.storage.DiskSpace;
 import io.quorate.engine.server.storage.MemberDescriptor;
 import io.quorate.engine.server.storage.MemberLayout;
 import io.quorate.engine.server.storage.MemberReplacement;
@@ -69,10 +70,26 @@ public final class Takeover {
      *     insufficient
      */
     public static void runIfNeeded(ServerConfig config, PluginRegistry plugins, long storageBytes) {
+        ifNeeded(config, () -> new Takeover(config, plugins, storageBytes).run());
+    }
+
+    /**
+     * Makes the checks of {@link #runIfNeeded} that are possible while etcd is running. They do not
+     * read the WAL. Changes nothing.
+     */
+    public static void checkIfNeeded(ServerConfig config, PluginRegistry plugins) {
+        ifNeeded(config, () -> new Takeover(config, plugins, 0).check());
+    }
+
+    private interface Step {
+        void run() throws IOException;
+    }
+
+    private static void ifNeeded(ServerConfig config, Step step) {
         if (!MemberLayout.of(config).isEtcdFormat()) return;
         String failure = "cannot take over the etcd data directory " + config.dataDir();
         try {
-            new Takeover(config, plugins, storageBytes).run();
+            step.run();
         } catch (IOException e) {
             throw StorageException.of(failure, e);
         } catch (UncheckedIOException e) {
@@ -80,10 +97,34 @@ public final class Takeover {
         }
     }
 
-    private void run() throws IOException {
+    private void check() throws IOException {
+        requireSuitableConfiguration();
+        if (layout.etcdSegments().isEmpty()) {
+            requireNeverBootstrapped();
+            return;
+        }
+        requireSupportedRelease();
+        // Free pages and old WAL files are not copied, so this is an upper bound.
+        long logBytes = DiskSpace.sizeOf(layout.walDir());
+        try {
+            MemberConverter.requireSpace(
+                    layout.walDir(), logBytes, layout.snapDir(), Files.size(database));
+        } catch (StorageException.NoSpaceException e) {
+            LOG.log(
+                    WARNING,
+                    "the disk may be too small for the takeover",
+                    LogFields.of("error", String.valueOf(e.getMessage())));
+        }
+    }
+
+    private void requireSuitableConfiguration() {
         requireNoSidecar();
         requireDurable(config.storage().log(), Part.LOG);
         requireDurable(config.storage().state(), Part.STATE);
+    }
+
+    private void run() throws IOException {
+        requireSuitableConfiguration();
         long startNanos = System.nanoTime();
         try (var replacement =
                 MemberReplacement.begin(layout, MemberReplacement.Kind.TAKEOVER, () -> {})) {

@@ -128,7 +128,7 @@ class AutomationConfigTest {
     private static ServerConfig withFlag(Setting<?> flag, String value) {
         return new ServerConfig(
                 WITH_SECRET.with(flag, value).settings(),
-                new ServerConfig.Launch(List.of(), Map.of(flag.name(), value), "", 0, true));
+                new ServerConfig.Launch(List.of(), Map.of(flag.name(), value), 0, true));
     }
 
     private static void assertUnauthenticated(ServerConfig config, MemberUrl url) {

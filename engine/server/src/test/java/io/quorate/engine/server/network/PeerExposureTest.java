@@ -55,7 +55,7 @@ final class PeerExposureTest {
         } else {
             PeerExposure.check(embedded);
         }
-        var standalone = new ServerConfig.Launch(List.of("etcd"), Map.of(), "Quorate", 0, false);
+        var standalone = new ServerConfig.Launch(List.of("etcd"), Map.of(), 0, false);
         for (ServerConfig config :
                 List.of(
                         embedded.with(ALLOW_UNAUTHENTICATED_PEERS, true),

@@ -13,6 +13,7 @@ import io.quorate.engine.server.TestConfigs;
 import io.quorate.engine.server.TestPluginBuilder;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.config.ServerConfig.Storage;
+import io.quorate.spi.storage.StorageProvider;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -140,7 +141,12 @@ class FaultyPluginTest {
                 .withMethod("public int spiMajor()", "return 2;")
                 .install(pluginsDir(), "acme");
         String message = startError(storage("file", "acme", Map.of()));
-        assertTrue(message.contains("was built for version 2.1 of the storage SPI"), message);
+        assertTrue(
+                message.contains(
+                        "was built for version 2."
+                                + StorageProvider.SPI_MINOR
+                                + " of the storage SPI"),
+                message);
     }
 
     private Path pluginsDir() throws IOException {

@@ -174,7 +174,9 @@ class PluginRegistryTest {
                 .install(directory, "acme");
         assertLoadFails(
                 "storage plugin \"acme\" (",
-                "acme/acme.jar) was built for version 7.1 of the storage SPI; this server has",
+                "acme/acme.jar) was built for version 7."
+                        + StorageProvider.SPI_MINOR
+                        + " of the storage SPI; this server has",
                 "Install a compatible version of the plugin");
     }
 

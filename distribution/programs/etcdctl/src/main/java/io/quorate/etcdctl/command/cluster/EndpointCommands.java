@@ -70,7 +70,8 @@ public final class EndpointCommands {
                                 EndpointCommands::hashKv,
                                 Flag.integer(
                                         "rev",
-                                        "maximum revision to hash (default: latest revision)")))
+                                        "maximum revision to hash (default: latest revision)")),
+                        SupportCommands.version())
                 .withPersistentFlags(CLUSTER_FLAG);
     }
 
@@ -86,10 +87,15 @@ public final class EndpointCommands {
      * Returns the configured endpoints or, with {@code --cluster}, the client URLs of all members.
      */
     private static List<String> targetEndpoints(CommandContext context) {
+        return targetEndpoints(context, true);
+    }
+
+    /** A list that is not linearizable needs no quorum. */
+    static List<String> targetEndpoints(CommandContext context, boolean linearizable) {
         if (!context.flags().getBoolean("cluster")) return context.flags().getList("endpoints");
         try (EtcdctlClient client = context.connect()) {
             MemberListRequest request =
-                    MemberListRequest.newBuilder().setLinearizable(true).build();
+                    MemberListRequest.newBuilder().setLinearizable(linearizable).build();
             List<String> endpoints = new ArrayList<>();
             for (Member member :
                     client.read(ClusterGrpc.getMemberListMethod(), request).getMembersList()) {

@@ -3,6 +3,7 @@ package io.quorate.etcdctl.command.cluster;
 import io.quorate.api.common.GoFormat;
 import io.quorate.api.common.InvalidValueException;
 import io.quorate.api.common.Latin1Strings;
+import io.quorate.api.common.Product;
 import io.quorate.api.proto.ClusterGrpc;
 import io.quorate.api.proto.Member;
 import io.quorate.api.proto.MemberAddRequest;
@@ -131,11 +132,16 @@ public final class MemberCommands {
             }
         }
         terminal.println("");
-        terminal.println("ETCD_NAME=" + GoFormat.quote(name));
+        terminal.println(Product.CURRENT.serverPrefix() + "_NAME=" + GoFormat.quote(name));
         terminal.println(
-                "ETCD_INITIAL_CLUSTER=" + GoFormat.quote(String.join(",", initialCluster)));
-        terminal.println("ETCD_INITIAL_ADVERTISE_PEER_URLS=" + GoFormat.quote(peerUrls));
-        terminal.println("ETCD_INITIAL_CLUSTER_STATE=\"existing\"");
+                Product.CURRENT.serverPrefix()
+                        + "_INITIAL_CLUSTER="
+                        + GoFormat.quote(String.join(",", initialCluster)));
+        terminal.println(
+                Product.CURRENT.serverPrefix()
+                        + "_INITIAL_ADVERTISE_PEER_URLS="
+                        + GoFormat.quote(peerUrls));
+        terminal.println(Product.CURRENT.serverPrefix() + "_INITIAL_CLUSTER_STATE=\"existing\"");
     }
 
     // ---- remove, update, list, promote

@@ -3,6 +3,7 @@ package io.quorate.etcdctl.command.kv;
 import io.quorate.api.client.ResponseStream;
 import io.quorate.api.common.GoFormat;
 import io.quorate.api.common.InvalidValueException;
+import io.quorate.api.common.Product;
 import io.quorate.api.proto.CompactionRequest;
 import io.quorate.api.proto.DeleteRangeRequest;
 import io.quorate.api.proto.KVGrpc;
@@ -113,7 +114,10 @@ public final class KvCommands {
             Invocation invocation, CommandContext context, RangeRequest request) {
         String key = invocation.arguments().getFirst();
         boolean isAmbiguous =
-                invocation.environment().getOrDefault("ETCDCTL_API", "").isEmpty()
+                invocation
+                                .environment()
+                                .getOrDefault(Product.CURRENT.clientVariable("API"), "")
+                                .isEmpty()
                         && request.getRangeEnd().isEmpty()
                         && request.getRevision() == 0
                         && !request.getCountOnly();

@@ -6,6 +6,7 @@ import io.quorate.api.client.CompactedException;
 import io.quorate.api.client.Watch;
 import io.quorate.api.client.WatchCanceledException;
 import io.quorate.api.common.GoFormat;
+import io.quorate.api.common.Product;
 import io.quorate.api.proto.WatchCreateRequest;
 import io.quorate.api.proto.WatchResponse;
 import io.quorate.api.proto.mvcc.Event;
@@ -63,8 +64,14 @@ public final class WatchCommand {
     }
 
     private static void run(Invocation invocation) {
-        String rangeEnd = invocation.environment().getOrDefault("ETCDCTL_WATCH_RANGE_END", "");
-        if (invocation.environment().getOrDefault("ETCDCTL_WATCH_KEY", "").isEmpty()
+        String rangeEnd =
+                invocation
+                        .environment()
+                        .getOrDefault(Product.CURRENT.clientVariable("WATCH_RANGE_END"), "");
+        if (invocation
+                        .environment()
+                        .getOrDefault(Product.CURRENT.clientVariable("WATCH_KEY"), "")
+                        .isEmpty()
                 && !rangeEnd.isEmpty()) {
             throw ExitException.badArguments(
                     "ETCDCTL_WATCH_KEY is empty but got ETCDCTL_WATCH_RANGE_END="
@@ -134,7 +141,10 @@ public final class WatchCommand {
     }
 
     private void handleWatchLine(String line, List<String> args) {
-        boolean keyInEnvironment = !environment.getOrDefault("ETCDCTL_WATCH_KEY", "").isEmpty();
+        boolean keyInEnvironment =
+                !environment
+                        .getOrDefault(Product.CURRENT.clientVariable("WATCH_KEY"), "")
+                        .isEmpty();
         if (args.size() < 2 && !keyInEnvironment) {
             context.terminal()
                     .printlnErr(

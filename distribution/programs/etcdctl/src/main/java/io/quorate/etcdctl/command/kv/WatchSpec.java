@@ -1,6 +1,7 @@
 package io.quorate.etcdctl.command.kv;
 
 import io.quorate.api.client.Keys;
+import io.quorate.api.common.Product;
 import io.quorate.api.proto.WatchCreateRequest;
 import io.quorate.cli.flag.FlagValues;
 import io.quorate.cli.terminal.ExitException;
@@ -37,8 +38,9 @@ record WatchSpec(List<String> keys, List<String> command, FlagValues flags) {
      * @throws ExitException with code 128 if the arguments are malformed
      */
     static WatchSpec parse(List<String> args, FlagValues flags, Map<String, String> environment) {
-        String key = environment.getOrDefault("ETCDCTL_WATCH_KEY", "");
-        String rangeEnd = environment.getOrDefault("ETCDCTL_WATCH_RANGE_END", "");
+        String key = environment.getOrDefault(Product.CURRENT.clientVariable("WATCH_KEY"), "");
+        String rangeEnd =
+                environment.getOrDefault(Product.CURRENT.clientVariable("WATCH_RANGE_END"), "");
         int separatorIndex = args.indexOf(SEPARATOR);
         if (separatorIndex >= 0 && separatorIndex == args.size() - 1) {
             throw ExitException.badArguments(

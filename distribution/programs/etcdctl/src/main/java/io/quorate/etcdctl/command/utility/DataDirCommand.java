@@ -1,6 +1,7 @@
 package io.quorate.etcdctl.command.utility;
 
 import io.quorate.api.common.Latin1Strings;
+import io.quorate.api.common.Product;
 import io.quorate.cli.Command;
 import io.quorate.cli.Invocation;
 import io.quorate.cli.flag.Flag;
@@ -62,7 +63,7 @@ public final class DataDirCommand {
                 Flag.of(
                         "initial-cluster",
                         FlagType.STRING,
-                        "default=http://localhost:2380",
+                        "default=http://localhost:" + Product.CURRENT.peerPort(),
                         "Members of the restored cluster"),
                 Flag.of(
                         "initial-cluster-token",
@@ -72,7 +73,7 @@ public final class DataDirCommand {
                 Flag.of(
                         "initial-advertise-peer-urls",
                         FlagType.STRING,
-                        "http://localhost:2380",
+                        "http://localhost:" + Product.CURRENT.peerPort(),
                         "Peer URLs of this member"),
                 Flag.of("name", FlagType.STRING, "default", "Name of this member"),
                 Flag.bool("skip-hash-check", "Accept a copy from a data directory"),
@@ -115,6 +116,14 @@ public final class DataDirCommand {
         run(invocation, commandLine(invocation, command));
     }
 
+    /** Runs an {@code etcdutl} command with the flags and the arguments of this invocation. */
+    public static void delegateWithArguments(Invocation invocation, String command) {
+        List<String> args = commandLine(invocation, command);
+        args.add("--");
+        args.addAll(invocation.arguments());
+        run(invocation, args);
+    }
+
     private static List<String> commandLine(Invocation invocation, String... command) {
         List<String> args = new ArrayList<>(List.of(Latin1Strings.encodeUtf8(etcdutlPath())));
         args.addAll(List.of(command));
@@ -145,6 +154,7 @@ public final class DataDirCommand {
      */
     private static String etcdutlPath() {
         String home = System.getProperty("quorate.home");
-        return home == null ? "etcdutl" : Path.of(home, "bin", "etcdutl").toString();
+        String tool = Product.CURRENT.offlineTool();
+        return home == null ? tool : Path.of(home, "bin", tool).toString();
     }
 }

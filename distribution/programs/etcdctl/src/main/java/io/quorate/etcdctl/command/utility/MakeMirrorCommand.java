@@ -9,6 +9,7 @@ import io.quorate.api.client.Watch;
 import io.quorate.api.client.WatchCanceledException;
 import io.quorate.api.client.connection.ClientConfig;
 import io.quorate.api.common.Latin1Strings;
+import io.quorate.api.common.Product;
 import io.quorate.api.proto.Compare;
 import io.quorate.api.proto.DeleteRangeRequest;
 import io.quorate.api.proto.KVGrpc;
@@ -250,7 +251,7 @@ public final class MakeMirrorCommand {
         Map<String, String> environment = invocation.environment();
         String base = environment.getOrDefault("XDG_STATE_HOME", "");
         if (base.isEmpty()) base = environment.getOrDefault("HOME", "") + "/.local/state";
-        return Path.of(Latin1Strings.decodeUtf8(base), "etcdctl");
+        return Path.of(Latin1Strings.decodeUtf8(base), Product.CURRENT.client());
     }
 
     /** Includes the endpoints, because all clusters with the default settings have the same ID. */

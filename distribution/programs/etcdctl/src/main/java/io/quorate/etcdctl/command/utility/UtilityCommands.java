@@ -1,6 +1,7 @@
 package io.quorate.etcdctl.command.utility;
 
 import io.quorate.api.common.EtcdRelease;
+import io.quorate.api.common.Product;
 import io.quorate.cli.Command;
 import io.quorate.cli.CompletionScript;
 import io.quorate.cli.Program;
@@ -63,7 +64,9 @@ public final class UtilityCommands {
                 "version",
                 "Prints the version of etcdctl",
                 invocation -> {
-                    invocation.terminal().println("etcdctl version: " + VERSION);
+                    invocation
+                            .terminal()
+                            .println(Product.CURRENT.client() + " version: " + VERSION);
                     invocation.terminal().println("API version: " + API_VERSION);
                 });
     }
@@ -83,6 +86,7 @@ public final class UtilityCommands {
     }
 
     public static Command completion() {
-        return CompletionScript.command("etcdctl").withDescription(COMPLETION_DESCRIPTION);
+        return CompletionScript.command(Product.CURRENT.client())
+                .withDescription(COMPLETION_DESCRIPTION);
     }
 }

@@ -1,5 +1,6 @@
 package io.quorate.engine.service.console;
 
+import io.quorate.api.common.Product;
 import io.quorate.api.http.HeaderFields;
 import io.quorate.api.http.HttpHandler;
 import io.quorate.api.http.HttpRequest;
@@ -20,15 +21,15 @@ import io.quorate.engine.service.console.query.ConsoleException;
 import io.quorate.engine.service.console.query.JsonEncoder;
 import io.quorate.engine.service.console.query.QueryHandler;
 import io.quorate.engine.service.console.status.AccountQueries;
-import io.quorate.engine.service.console.status.ClusterStatusCollector;
 import io.quorate.engine.service.console.status.Heartbeat;
 import io.quorate.engine.service.console.status.LogoutQuery;
-import io.quorate.engine.service.console.status.MetricsQuery;
 import io.quorate.engine.service.console.status.OwnPasswordQuery;
-import io.quorate.engine.service.console.status.SupportBundleQuery;
+import io.quorate.engine.service.console.status.SupportQueries;
 import io.quorate.engine.service.extension.ExtensionHost;
 import io.quorate.engine.service.extension.ServerInfo;
 import io.quorate.engine.service.pipeline.RequestContext;
+import io.quorate.engine.service.support.ClusterStatusCollector;
+import io.quorate.engine.service.support.MetricsQuery;
 import io.quorate.engine.state.KvReader;
 
 import java.time.InstantSource;
@@ -88,7 +89,7 @@ final class ConsoleRouter {
         ServerInfo serverInfo = host.serverInfo().get();
         InstantSource clock = InstantSource.system();
         this.node = host.node();
-        this.assets = new StaticAssets(serverInfo.productName());
+        this.assets = new StaticAssets(Product.CURRENT.title());
         this.originGuard = new SameOriginGuard(serverInfo.hostNames());
         this.v3Gateway = host.v3Gateway().get();
         this.handlers = createHandlers(host, serverInfo, clock);
@@ -103,6 +104,7 @@ final class ConsoleRouter {
         var cluster =
                 new ClusterStatusCollector(
                         node.cluster(), node.maintenance(), node.kv(), serverInfo, metrics, clock);
+        var support = new SupportQueries(serverInfo, host.support());
         return Map.ofEntries(
                 Map.entry("session", context -> AccountQueries.session(context, serverInfo)),
                 Map.entry(
@@ -122,7 +124,8 @@ final class ConsoleRouter {
                 Map.entry("lease-keys", new LeaseKeysQuery(node.leases())),
                 Map.entry("revoke-lease", new RevokeLeaseQuery(node.leases(), node.kv())),
                 Map.entry("queues", new LockQueuesQuery(keys)),
-                Map.entry("support", new SupportBundleQuery(serverInfo, cluster, metrics, clock)));
+                Map.entry("support", support::overview),
+                Map.entry("support-archive", support::archive));
     }
 
     HttpRequestListener open(HttpRequest request, HttpResponseWriter responseWriter) {

@@ -1,5 +1,6 @@
 package io.quorate.engine.service.console;
 
+import io.quorate.api.common.Product;
 import io.quorate.api.http.HeaderFields;
 import io.quorate.api.http.HttpRequest;
 import io.quorate.api.http.HttpRequestListener;
@@ -68,9 +69,10 @@ final class StaticAssets {
                 () -> responseWriter.send(asset.head, gzip ? asset.compressed : asset.plain));
     }
 
-    private byte[] withTitle(byte[] page) {
+    private byte[] withProductNames(byte[] page) {
         String title = productName.replace("&", "&amp;").replace("<", "&lt;").replace(">", "&gt;");
-        return new String(page, StandardCharsets.UTF_8)
+        return Product.CURRENT
+                .rename(new String(page, StandardCharsets.UTF_8))
                 .replace("<title>Quorate</title>", "<title>" + title + "</title>")
                 .getBytes(StandardCharsets.UTF_8);
     }
@@ -82,8 +84,7 @@ final class StaticAssets {
         }
         try (InputStream in = StaticAssets.class.getResourceAsStream(RESOURCE_ROOT + path)) {
             if (in == null) throw ConsoleException.notFound();
-            byte[] plain =
-                    path.equals("/index.html") ? withTitle(in.readAllBytes()) : in.readAllBytes();
+            byte[] plain = withProductNames(in.readAllBytes());
             var compressed = new ByteArrayOutputStream();
             try (OutputStream out = new GZIPOutputStream(compressed)) {
                 out.write(plain);

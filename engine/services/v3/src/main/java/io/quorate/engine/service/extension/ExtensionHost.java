@@ -4,6 +4,7 @@ import io.quorate.api.http.HttpHandler;
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.engine.node.NodeApi;
 import io.quorate.engine.service.pipeline.Pipeline;
+import io.quorate.engine.service.support.SupportCollector;
 
 import java.util.function.Supplier;
 
@@ -17,6 +18,7 @@ import java.util.function.Supplier;
  *     only by token, never by certificate
  * @param bcryptCost the cost factor for new password hashes
  * @param serverInfo describes the member's configuration
+ * @param support writes the support archive
  */
 public record ExtensionHost(
         NodeApi node,
@@ -24,4 +26,5 @@ public record ExtensionHost(
         Pipeline pipeline,
         Supplier<HttpHandler> v3Gateway,
         int bcryptCost,
-        Supplier<ServerInfo> serverInfo) {}
+        Supplier<ServerInfo> serverInfo,
+        SupportCollector support) {}

@@ -12,7 +12,6 @@ import java.util.Set;
  * @param hostNames the configured host names by which clients reach the member, without ports
  * @param plugins all installed plugins
  * @param changedFlags the non-default flag values, by flag name
- * @param productName the name of the distribution; arbitrary text, which must be escaped
  * @param backend the name of the storage backend
  * @param extensions the names of the enabled HTTP extensions
  */
@@ -22,7 +21,6 @@ public record ServerInfo(
         Set<String> hostNames,
         List<Plugin> plugins,
         Map<String, String> changedFlags,
-        String productName,
         String backend,
         Set<String> extensions) {
     /** A plugin, as listed by {@code etcd plugins}. */

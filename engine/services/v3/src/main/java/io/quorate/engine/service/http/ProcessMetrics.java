@@ -2,7 +2,9 @@ package io.quorate.engine.service.http;
 
 import com.sun.management.UnixOperatingSystemMXBean;
 
+import io.quorate.api.common.Product;
 import io.quorate.api.metrics.MetricRegistry;
+import io.quorate.engine.node.config.ServerVersion;
 
 import java.io.IOException;
 import java.lang.management.GarbageCollectorMXBean;
@@ -122,6 +124,16 @@ final class ProcessMetrics {
                     "gc",
                     gc.getName());
         }
+        metrics.gauge(
+                "quorate_build_info",
+                "The product and its version, and the Quorate release on which it is built.",
+                () -> 1,
+                "product",
+                Product.CURRENT.title(),
+                "version",
+                ServerVersion.productVersion(),
+                "release",
+                ServerVersion.release());
         metrics.gauge(
                 "jvm_info",
                 "Vendor and version of the Java runtime.",

@@ -148,6 +148,11 @@ public final class HttpPeerClient implements PeerClient {
         return call(() -> StatusCodec.parseProgress(pool.query(peer, request).text()));
     }
 
+    @Override
+    public CompletableFuture<byte[]> fetch(Member peer, String path, Duration limit) {
+        return call(() -> pool.query(peer, statusRequest(path, limit)).body());
+    }
+
     private Request hashRequest(String path) {
         String identity = Base64.getEncoder().encodeToString(clusterIdentity.get().toByteArray());
         return statusRequest(path, timeout)

@@ -106,6 +106,7 @@ final class PeerStatusEndpoints implements HttpService {
                         maintenance.storage().sizeOnDisk(),
                         clock.millis(),
                         ServerVersion.release(),
+                        ServerVersion.describeProduct(),
                         backend,
                         cluster.isReplica(),
                         cluster.leaderPriority());

@@ -38,6 +38,7 @@ final class StatusCodec {
         json.name("bytes").value(progress.dbBytes());
         json.name("millis").value(progress.clockMillis());
         json.name("version").value(progress.release());
+        json.name("product").value(progress.product());
         json.name("backend").value(progress.backend());
         json.name("replica").value(progress.replica());
         json.name("priority").value(progress.priority());
@@ -53,6 +54,7 @@ final class StatusCodec {
                 number(fields, "bytes"),
                 number(fields, "millis"),
                 text(fields, "version"),
+                text(fields, "product"),
                 text(fields, "backend"),
                 Boolean.TRUE.equals(fields.get("replica")),
                 (int) number(fields, "priority"));

@@ -19,6 +19,7 @@ import io.quorate.engine.node.metrics.RequestFormatter;
 import io.quorate.engine.service.pipeline.Pipeline;
 import io.quorate.engine.service.pipeline.RequestContext;
 import io.quorate.engine.service.policy.RequestPolicies;
+import io.quorate.engine.service.support.SupportCollector;
 import io.quorate.engine.service.tracing.Tracer;
 import io.quorate.engine.service.v3.concurrency.ElectionService;
 import io.quorate.engine.service.v3.concurrency.LockQueue;
@@ -38,6 +39,7 @@ import io.quorate.engine.service.v3.service.KvService;
 import io.quorate.engine.service.v3.service.LeaseService;
 import io.quorate.engine.service.v3.service.MaintenanceService;
 import io.quorate.engine.service.v3.service.ReadMetrics;
+import io.quorate.engine.service.v3.service.SupportService;
 import io.quorate.engine.service.v3.watch.WatchService;
 import io.quorate.engine.settings.Configuration;
 import io.quorate.engine.settings.MemberSettings;
@@ -66,6 +68,7 @@ public final class V3Services {
      *
      * @param node must outlive the services
      * @param tracer empty if tracing is disabled
+     * @param support empty to omit the support service
      * @param metrics receives the metrics of every method and the quota gauge immediately
      */
     public static List<ServerServiceDefinition> create(
@@ -73,6 +76,7 @@ public final class V3Services {
             Pipeline pipeline,
             Configuration settings,
             Optional<Tracer> tracer,
+            Optional<SupportCollector> support,
             MetricRegistry metrics) {
         metrics.gauge(
                 "etcd_server_quota_backend_bytes",
@@ -102,7 +106,7 @@ public final class V3Services {
                                 LOG,
                                 metrics),
                         tracer);
-        return grpc.bind(routes(node, settings, metrics, timer));
+        return grpc.bind(routes(node, settings, support, metrics, timer));
     }
 
     /**
@@ -115,12 +119,14 @@ public final class V3Services {
                 new Pipeline(node, RequestPolicies.NONE),
                 settings,
                 Optional.empty(),
+                Optional.empty(),
                 metrics);
     }
 
     private static List<Route<?, ?>> routes(
             NodeApi node,
             Configuration settings,
+            Optional<SupportCollector> support,
             MetricRegistry metrics,
             ScheduledExecutorService timer) {
         Kv kv = node.kv();
@@ -131,6 +137,7 @@ public final class V3Services {
         var streamer = new ResponseStreamer(kv, responses, node.memory().responses());
         var readMetrics = new ReadMetrics(settings, metrics, System::nanoTime);
         var passwords = new Passwords(settings.get(BCRYPT_COST));
+        var auth = new AuthService(node.auth(), kv, passwords, responses, streamer);
         int maxTxnOps = settings.get(MAX_TXN_OPS);
         Function<RequestContext, LockQueue> queues =
                 context -> new LockQueue(kv, node.leases(), node.watches(), maxTxnOps, context);
@@ -156,7 +163,9 @@ public final class V3Services {
                                         responses,
                                         metrics)
                                 .routes(),
-                        new AuthService(node.auth(), kv, passwords, responses, streamer).routes(),
+                        auth.routes(),
+                        support.map(collector -> new SupportService(collector, auth).routes())
+                                .orElse(List.of()),
                         new HealthService(
                                         () ->
                                                 maintenance.stallReason().isEmpty()

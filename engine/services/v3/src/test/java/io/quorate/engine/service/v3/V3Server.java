@@ -61,7 +61,14 @@ public final class V3Server extends TestMember {
         awaitReady();
         startTicks();
         pipeline = new Pipeline(node.api(), policies);
-        services = V3Services.create(node.api(), pipeline, settings, Optional.empty(), metrics);
+        services =
+                V3Services.create(
+                        node.api(),
+                        pipeline,
+                        settings,
+                        Optional.empty(),
+                        Optional.empty(),
+                        metrics);
         server = startGrpcServer(services, executor);
         channel = newChannel(server.getPort());
         kv = KVGrpc.newBlockingStub(channel);

@@ -2,6 +2,7 @@ package io.quorate.engine.service.console.status;
 
 import io.quorate.engine.node.Cluster;
 import io.quorate.engine.node.NodeApi;
+import io.quorate.engine.service.support.HealthWarning;
 
 /**
  * What each open page polls. It needs no token, so it does not keep one alive. It reveals no more

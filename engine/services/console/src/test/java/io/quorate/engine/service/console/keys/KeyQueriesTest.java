@@ -14,7 +14,7 @@ import io.quorate.engine.service.console.query.QueryBudget;
 import io.quorate.engine.service.console.query.QueryContext;
 import io.quorate.engine.service.console.query.QueryThrottle;
 import io.quorate.engine.service.console.status.AccountQueries;
-import io.quorate.engine.service.console.status.SupportBundleQuery;
+import io.quorate.engine.service.console.status.SupportQueries;
 import io.quorate.engine.state.StateWriter;
 import io.quorate.engine.state.command.AuthCommand;
 import io.quorate.engine.state.command.Command;
@@ -216,9 +216,7 @@ class KeyQueriesTest {
                 () -> new KeyHistoryQuery(state.kv()).execute(context("key", "lock/1")));
         assertThrows(
                 EtcdException.class, () -> AccountQueries.keyAccess(context("user", "another")));
-        assertThrows(
-                EtcdException.class,
-                () -> new SupportBundleQuery(null, null, null, null).execute(context()));
+        assertThrows(EtcdException.class, () -> new SupportQueries(null, null).archive(context()));
     }
 
     @Test

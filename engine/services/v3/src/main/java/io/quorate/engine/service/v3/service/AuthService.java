@@ -204,6 +204,25 @@ public final class AuthService {
                 .build();
     }
 
+    /**
+     * Requires the password of a user with the root role, without a quorum. The users and roles may
+     * be stale, so this must not authorize a change. Passes while auth is disabled.
+     */
+    void requireRootLocally(String user, String password, RequestContext context) {
+        AuthState users = auth.state();
+        if (!users.enabled()) return;
+        if (auth.tokens().isDelegated(user)) {
+            AuthCommand.ExternalLogin login =
+                    RequestContext.await(auth.tokens().newExternalLoginCommand(user, password));
+            context.setUser(login.user());
+            if (!login.roles().contains("root")) throw EtcdError.PERMISSION_DENIED.exception();
+            return;
+        }
+        verifyPassword(users, user, password);
+        context.setUser(user);
+        users.requireRoot(new Caller(user, users.revision()));
+    }
+
     private void verifyPassword(AuthState users, String user, String password) {
         try {
             if (!credentials.matchesInTurn(password, users.passwordHash(user))) {

@@ -1,9 +1,10 @@
-package io.quorate.engine.service.console.status;
+package io.quorate.engine.service.support;
 
 import io.quorate.api.metrics.MetricRegistry;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -102,14 +103,10 @@ public record MetricsQuery(MetricRegistry metrics) {
         return text.toString();
     }
 
-    /** Returns all samples, without comment lines. */
-    List<String> allSamples() {
-        StringBuilder text = new StringBuilder();
-        try {
-            metrics.writeText(text);
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
-        return text.toString().lines().filter(line -> !line.startsWith("#")).toList();
+    /** Returns the mean duration of the last fsyncs of the Raft log. */
+    Duration recentFsync() {
+        Matcher sample = SAMPLE.matcher(textOf(List.of("quorate_disk_recent_fsync_seconds")));
+        double seconds = sample.find() ? Double.parseDouble(sample.group(2)) : 0;
+        return Duration.ofMillis((long) (seconds * 1000));
     }
 }

@@ -1,4 +1,4 @@
-package io.quorate.engine.service.console.status;
+package io.quorate.engine.service.support;
 
 import java.util.List;
 import java.util.Map;

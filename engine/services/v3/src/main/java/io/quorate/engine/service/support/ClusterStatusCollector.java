@@ -1,4 +1,4 @@
-package io.quorate.engine.service.console.status;
+package io.quorate.engine.service.support;
 
 import io.quorate.engine.node.Cluster;
 import io.quorate.engine.node.Kv;
@@ -114,7 +114,7 @@ public final class ClusterStatusCollector {
                         ? Optional.of(
                                 new PeerResponse(
                                         status.committedIndex(),
-                                        quorateVersion(ServerVersion.release()),
+                                        ServerVersion.describeProduct(),
                                         serverInfo.backend(),
                                         Optional.of(localProgress(status, responsesById))))
                         : Optional.ofNullable(responsesById.get(member.id()));
@@ -130,11 +130,6 @@ public final class ClusterStatusCollector {
                 response.map(PeerResponse::version).orElse(""),
                 response.map(PeerResponse::backend).orElse(""),
                 response.flatMap(PeerResponse::progress));
-    }
-
-    /** The version is empty if the member did not report it. */
-    private static String quorateVersion(String version) {
-        return ("Quorate " + version).strip();
     }
 
     private ClusterStatus.Progress localProgress(
@@ -201,7 +196,7 @@ public final class ClusterStatusCollector {
                         peer.priority());
         return new PeerResponse(
                 peer.committedIndex(),
-                quorateVersion(peer.release()),
+                peer.product().isEmpty() ? ("Quorate " + peer.release()).strip() : peer.product(),
                 peer.backend(),
                 Optional.of(progress));
     }

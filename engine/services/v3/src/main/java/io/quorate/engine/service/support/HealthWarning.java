@@ -1,4 +1,6 @@
-package io.quorate.engine.service.console.status;
+package io.quorate.engine.service.support;
+
+import io.quorate.api.common.Product;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -22,7 +24,10 @@ public record HealthWarning(
         Optional<LastResort> lastResort) {
     private static final long MAX_BACKUP_LAG_SECONDS = 60;
     private static final double MAX_STATE_MEMORY_USAGE = 0.8;
-    static final long MAX_LAG_ENTRIES = 1000;
+
+    /** A member that is further behind counts as lagging. */
+    public static final long MAX_LAG_ENTRIES = 1000;
+
     private static final long MAX_CLOCK_SKEW_MILLIS = 1000;
     private static final long LOW_SPACE_BYTES = 256 << 20;
     private static final double MAX_QUOTA_USAGE = 0.8;
@@ -35,7 +40,15 @@ public record HealthWarning(
      * @param condition when it is appropriate
      * @param command a shell command; never contains text supplied by a member
      */
-    public record LastResort(String condition, String explanation, String command) {}
+    public record LastResort(String condition, String explanation, String command) {
+        public LastResort {
+            command = Product.CURRENT.rename(command);
+        }
+    }
+
+    public HealthWarning {
+        command = Product.CURRENT.rename(command);
+    }
 
     private HealthWarning(boolean critical, String summary, String remediation, String command) {
         this(critical, summary, remediation, command, Optional.empty());

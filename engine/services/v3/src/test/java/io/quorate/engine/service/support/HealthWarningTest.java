@@ -1,4 +1,4 @@
-package io.quorate.engine.service.console.status;
+package io.quorate.engine.service.support;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
