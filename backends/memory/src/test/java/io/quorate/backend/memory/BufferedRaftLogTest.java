@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import io.quorate.spi.storage.FormatMarker;
 import io.quorate.spi.storage.HardState;
 import io.quorate.spi.storage.LogEntry;
 import io.quorate.spi.storage.RaftLog;
@@ -20,7 +21,9 @@ import io.quorate.spi.toolkit.LogStore;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+import java.io.IOException;
 import java.lang.reflect.Proxy;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -109,5 +112,25 @@ class BufferedRaftLogTest extends RaftLogContract {
                     StorageException.CorruptionException.class,
                     () -> BufferedRaftLog.open(TestStorageEnv.forDirectory(path), _ -> store));
         }
+    }
+
+    @Test
+    void storeThatHasLostItsWatermarkIsRefused(@TempDir Path path) throws IOException {
+        var env = TestStorageEnv.forDirectory(path);
+        LogStore.Opener opener =
+                _ -> {
+                    new FormatMarker("map", StorageProvider.Part.LOG, 1)
+                            .verifyOrCreate(env.io(), path);
+                    return new MapStore();
+                };
+        BufferedRaftLog.open(env, opener).close();
+        Files.write(path.resolve("WATERMARK"), new byte[1]);
+        assertThrows(
+                StorageException.CorruptionException.class,
+                () -> BufferedRaftLog.open(env, opener));
+        Files.delete(path.resolve("WATERMARK"));
+        assertThrows(
+                StorageException.CorruptionException.class,
+                () -> BufferedRaftLog.open(env, opener));
     }
 }

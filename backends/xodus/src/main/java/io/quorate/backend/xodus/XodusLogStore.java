@@ -167,11 +167,6 @@ final class XodusLogStore implements LogStore {
         return database.memoryBytes();
     }
 
-    @Override
-    public boolean detectsLostWrites() {
-        return true;
-    }
-
     /**
      * Moves the last checkpoint to the checkpoint file, and syncs the deletion of compacted
      * entries. The entries may reappear after a crash, but should not after a clean close.

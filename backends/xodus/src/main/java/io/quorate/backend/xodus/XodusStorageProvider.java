@@ -62,7 +62,8 @@ public final class XodusStorageProvider implements StorageProvider {
     @Override
     public RaftLog openLog(StorageEnv env) {
         XodusSettings settings = XodusSettings.forLog(env);
-        return BufferedRaftLog.open(env, host -> new XodusLogStore(env, settings, host));
+        return BufferedRaftLog.openWithoutWatermark(
+                env, host -> new XodusLogStore(env, settings, host));
     }
 
     @Override

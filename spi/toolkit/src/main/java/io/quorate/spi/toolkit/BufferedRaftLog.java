@@ -76,17 +76,32 @@ public final class BufferedRaftLog implements RaftLog {
     }
 
     /**
-     * Locks {@code env.directory()}, and opens the store in it.
+     * Locks {@code env.directory()}, and opens the store in it. The file {@code WATERMARK} shows
+     * whether the store has lost a synced write, for example to a truncated file. For that, the
+     * store must keep its header as {@link LogCodec} encodes it, and must not write its format
+     * marker before the opener is called.
      *
      * @throws StorageException as {@link io.quorate.spi.storage.StorageProvider#openLog} does;
      *     nothing is left open
      */
     public static RaftLog open(StorageEnv env, LogStore.Opener opener) {
+        return open(env, opener, true);
+    }
+
+    /**
+     * Like {@link #open(StorageEnv, LogStore.Opener)}, for a store that itself refuses to open if
+     * it has lost a synced write.
+     */
+    public static RaftLog openWithoutWatermark(StorageEnv env, LogStore.Opener opener) {
+        return open(env, opener, false);
+    }
+
+    private static RaftLog open(StorageEnv env, LogStore.Opener opener, boolean hasWatermark) {
         AutoCloseable directoryLock = DirectoryLock.acquire(env);
         var writer = new IoThread("quorate-log-write");
         var store = new GuardedLogStore(env, writer);
         try {
-            LogHeader header = writer.call(() -> store.open(opener));
+            LogHeader header = writer.call(() -> store.open(opener, hasWatermark));
             return new BufferedRaftLog(env, writer, store, directoryLock, header);
         } catch (RuntimeException | Error e) {
             try {

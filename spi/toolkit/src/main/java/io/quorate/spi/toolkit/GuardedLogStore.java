@@ -45,12 +45,13 @@ final class GuardedLogStore implements LogStore.Host {
     }
 
     /** Opens the store, and returns its header. The caller must close it, also after a failure. */
-    LogHeader open(LogStore.Opener opener) {
+    LogHeader open(LogStore.Opener opener, boolean hasWatermark) {
         try {
+            if (hasWatermark) LogWatermark.createIfNew(env);
             LogStore opened = opener.open(this);
             store = opened;
             LogHeader header = opened.header();
-            if (!opened.detectsLostWrites()) watermark = LogWatermark.open(env, header);
+            if (hasWatermark) watermark = LogWatermark.open(env, header);
             return header;
         } catch (IOException e) {
             throw StorageException.of("cannot open the Raft log in " + env.directory(), e);

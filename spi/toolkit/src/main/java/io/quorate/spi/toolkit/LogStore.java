@@ -53,15 +53,6 @@ public interface LogStore {
         return 0;
     }
 
-    /**
-     * Returns whether the store refuses to open if it has lost a synced write, for example to a
-     * truncated file. The default implementation returns false. The log then detects that with the
-     * file {@code WATERMARK}, and the store must keep its header as {@link LogCodec} encodes it.
-     */
-    default boolean detectsLostWrites() {
-        return false;
-    }
-
     /** Releases all resources. Called once, last, also after a failure. */
     void close() throws IOException;
 

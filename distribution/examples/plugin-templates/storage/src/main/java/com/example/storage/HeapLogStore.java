@@ -79,10 +79,5 @@ final class HeapLogStore implements LogStore {
     }
 
     @Override
-    public boolean detectsLostWrites() {
-        return true;
-    }
-
-    @Override
     public void close() {}
 }

@@ -52,7 +52,7 @@ public final class HeapStorage implements StorageProvider {
     @Override
     public RaftLog openLog(StorageEnv env) {
         checkSettings(env.settings());
-        return BufferedRaftLog.open(env, _ -> new HeapLogStore(env));
+        return BufferedRaftLog.openWithoutWatermark(env, _ -> new HeapLogStore(env));
     }
 
     @Override

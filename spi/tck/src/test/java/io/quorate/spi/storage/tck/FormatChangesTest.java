@@ -43,9 +43,13 @@ class FormatChangesTest {
                         (_, _, arguments) -> {
                             var env = (StorageEnv) arguments[0];
                             var marker = new FormatMarker("test", Part.LOG, format);
-                            marker.verifyOrCreate(env.io(), directory);
-                            if (raisesMarker) marker.raise(env.io(), directory);
-                            return BufferedRaftLog.open(env, _ -> new Store(format));
+                            return BufferedRaftLog.open(
+                                    env,
+                                    _ -> {
+                                        marker.verifyOrCreate(env.io(), directory);
+                                        if (raisesMarker) marker.raise(env.io(), directory);
+                                        return new Store(format);
+                                    });
                         });
     }
 
