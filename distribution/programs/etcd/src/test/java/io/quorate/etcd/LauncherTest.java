@@ -105,7 +105,7 @@ class LauncherTest {
     @CsvSource(
             delimiter = '|',
             value = {
-                "foo | \\\"foo\\\" is not a valid flag; join a value to its flag with =, as in --pre-vote=false",
+                "foo | \\\"foo\\\" is not a valid flag; join a value to its flag with =, as in --pre-vote=false, or see etcd --help for the commands",
                 "--listen-client-urls http://127.0.0.1:1 | --advertise-client-urls is required when"
                         + " --listen-client-urls is set explicitly",
                 // Only the plugin can tell whether it derives the advertised URLs.
