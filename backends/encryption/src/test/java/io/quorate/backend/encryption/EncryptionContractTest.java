@@ -5,14 +5,12 @@ import io.quorate.spi.storage.StorageDecoratorProvider;
 import io.quorate.spi.storage.StorageProvider;
 import io.quorate.spi.storage.tck.StorageDecoratorContract;
 
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.Optional;
 
-@Tag("scaled")
 class EncryptionContractTest extends StorageDecoratorContract {
     @TempDir Path keys;
 

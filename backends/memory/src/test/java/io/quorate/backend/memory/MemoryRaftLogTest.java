@@ -3,9 +3,6 @@ package io.quorate.backend.memory;
 import io.quorate.spi.storage.StorageProvider;
 import io.quorate.spi.storage.tck.RaftLogContract;
 
-import org.junit.jupiter.api.Tag;
-
-@Tag("scaled")
 class MemoryRaftLogTest extends RaftLogContract {
     @Override
     protected StorageProvider provider() {

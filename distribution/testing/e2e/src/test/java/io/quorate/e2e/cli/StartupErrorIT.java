@@ -36,7 +36,7 @@ import java.util.zip.CRC32C;
  * Tests start-up failures of the server. The exit code and message must match etcd's wherever etcd
  * has the same error, and no data may be modified.
  */
-@Tag("ci")
+@Tag("nightly")
 public final class StartupErrorIT {
     @RegisterExtension final Members members = Members.perTest();
 

@@ -19,7 +19,7 @@ import java.util.Map;
  * Runs the npm package {@code etcd3} (KV, transactions, watches, leases, locks, elections and
  * maintenance) against Quorate and etcd, and compares the output.
  */
-@Tag("ci")
+@Tag("nightly")
 final class NodeClientIT {
     @RegisterExtension final Members members = Members.perTest();
 

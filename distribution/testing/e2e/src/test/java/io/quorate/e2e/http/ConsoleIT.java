@@ -39,7 +39,7 @@ import java.util.stream.Stream;
 
 /** Tests the web console in a real browser. The tests share one member and one browser tab. */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
-@Tag("ci")
+@Tag("nightly")
 final class ConsoleIT {
     @RegisterExtension static final Members MEMBERS = Members.perClass();
 

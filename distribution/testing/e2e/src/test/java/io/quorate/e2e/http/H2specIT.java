@@ -23,7 +23,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /** Runs the HTTP/2 conformance suite h2spec, in strict mode, against a member's client port. */
-@Tag("ci")
+@Tag("nightly")
 final class H2specIT {
     private static final int TEST_CASE_COUNT = 146;
     private static final Pattern FAILED_CASE = Pattern.compile("(?m)^ *\\S+ \\d+: (.*)\\n *-> ");

@@ -47,7 +47,7 @@ import javax.net.ssl.SSLSocket;
  * Checks how streamed JSON messages are divided into HTTP/1.1 chunks, HTTP/2 frames and WebSocket
  * frames, because clients parse each of them. etcd must pass the same assertions.
  */
-@Tag("ci")
+@Tag("nightly")
 final class JsonFramingIT {
     private static final List<Integer> VALUE_SIZES = List.of(0, 10_000, 30_000, 40_000, 1 << 20, 1);
 
