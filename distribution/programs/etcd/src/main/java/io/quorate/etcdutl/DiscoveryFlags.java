@@ -15,8 +15,8 @@ import io.quorate.api.common.Latin1Strings;
 import io.quorate.cli.flag.Flag;
 import io.quorate.cli.flag.FlagType;
 import io.quorate.cli.flag.FlagValues;
+import io.quorate.engine.server.RestoredCluster;
 import io.quorate.engine.server.config.ServerConfig;
-import io.quorate.engine.server.offline.RestoredCluster;
 import io.quorate.engine.settings.Setting;
 
 import java.nio.file.Path;

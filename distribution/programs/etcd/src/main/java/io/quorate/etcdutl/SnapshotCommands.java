@@ -10,8 +10,8 @@ import io.quorate.cli.flag.FlagValues;
 import io.quorate.cli.terminal.ExitException;
 import io.quorate.engine.formats.bbolt.BoltFile;
 import io.quorate.engine.formats.bbolt.SnapshotStatus;
+import io.quorate.engine.server.RestoredCluster;
 import io.quorate.engine.server.config.ServerConfig;
-import io.quorate.engine.server.offline.RestoredCluster;
 import io.quorate.engine.server.offline.RestoredMember;
 import io.quorate.engine.server.offline.SnapshotRestore;
 

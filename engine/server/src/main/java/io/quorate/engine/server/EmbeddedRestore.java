@@ -8,7 +8,6 @@ import io.quorate.api.common.LogFields;
 import io.quorate.api.common.MemberScope;
 import io.quorate.engine.formats.bbolt.BoltFile;
 import io.quorate.engine.server.config.ServerConfig;
-import io.quorate.engine.server.offline.RestoredCluster;
 import io.quorate.engine.server.offline.RestoredMember;
 import io.quorate.engine.server.offline.SnapshotRestore;
 import io.quorate.engine.server.process.ResourceLimits;

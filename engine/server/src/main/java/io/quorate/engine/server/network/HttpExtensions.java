@@ -20,7 +20,7 @@ import io.quorate.engine.server.plugin.PluginRegistry;
 import io.quorate.engine.server.support.ConfigurationReport;
 import io.quorate.engine.service.extension.ExtensionHost;
 import io.quorate.engine.service.extension.HttpExtension;
-import io.quorate.engine.service.extension.ServerInfo;
+import io.quorate.engine.service.support.ServerInfo;
 import io.quorate.engine.settings.MemberSettings;
 
 import java.util.Collection;

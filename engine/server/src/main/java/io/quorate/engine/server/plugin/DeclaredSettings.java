@@ -2,7 +2,6 @@ package io.quorate.engine.server.plugin;
 
 import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.Redaction;
-import io.quorate.engine.server.storage.Stores;
 import io.quorate.spi.plugin.Plugin;
 import io.quorate.spi.plugin.Settings;
 import io.quorate.spi.plugin.Settings.Definition;
@@ -14,6 +13,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
@@ -84,7 +84,7 @@ public record DeclaredSettings(String kind, Plugin plugin, Optional<Part> part) 
 
     /** Returns the values that reach the plugin or its part, under the keys that it reads. */
     public Map<String, String> applicable(Map<String, String> values) {
-        return part.map(each -> Stores.settingsForPart(values, each)).orElse(values);
+        return part.map(each -> settingsForPart(values, each)).orElse(values);
     }
 
     /** Returns a value for display. It is masked unless it is declared, and not as a secret. */
@@ -109,5 +109,25 @@ public record DeclaredSettings(String kind, Plugin plugin, Optional<Part> part) 
                     else ((StorageProvider) plugin).checkSettings(part.get(), settings);
                     return settings;
                 });
+    }
+
+    /**
+     * Selects the settings for one part. {@code log.x} and {@code state.x} apply to only that part,
+     * under the name {@code x}; all others apply to both.
+     */
+    public static Map<String, String> settingsForPart(Map<String, String> values, Part part) {
+        Map<String, String> result = new TreeMap<>();
+        values.forEach((key, value) -> {
+            boolean isLogSetting = key.startsWith("log.");
+            boolean isStateSetting = key.startsWith("state.");
+            boolean applies =
+                    isLogSetting ? part == Part.LOG : !isStateSetting || part == Part.STATE;
+            if (applies) {
+                result.put(
+                        isLogSetting || isStateSetting ? key.substring(key.indexOf('.') + 1) : key,
+                        value);
+            }
+        });
+        return result;
     }
 }

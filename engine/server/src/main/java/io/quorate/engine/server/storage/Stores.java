@@ -6,6 +6,7 @@ import io.quorate.api.common.MemberScope;
 import io.quorate.api.common.Watchdog;
 import io.quorate.engine.node.membership.FirstStartValidator;
 import io.quorate.engine.server.config.ServerConfig;
+import io.quorate.engine.server.plugin.DeclaredSettings;
 import io.quorate.engine.server.plugin.PluginRegistry;
 import io.quorate.engine.server.plugin.PluginRegistry.StoragePlugin;
 import io.quorate.engine.server.plugin.StorageName;
@@ -27,7 +28,6 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
@@ -306,27 +306,7 @@ public final class Stores implements AutoCloseable {
         return plugins.settings(
                 PluginRegistry.displayName(part),
                 plugins.findStoragePlugin(backend, part).provider(),
-                settingsForPart(values, part));
-    }
-
-    /**
-     * Selects the settings for one part. {@code log.x} and {@code state.x} apply to only that part,
-     * under the name {@code x}; all others apply to both.
-     */
-    public static Map<String, String> settingsForPart(Map<String, String> values, Part part) {
-        Map<String, String> result = new TreeMap<>();
-        values.forEach((key, value) -> {
-            boolean isLogSetting = key.startsWith("log.");
-            boolean isStateSetting = key.startsWith("state.");
-            boolean applies =
-                    isLogSetting ? part == Part.LOG : !isStateSetting || part == Part.STATE;
-            if (applies) {
-                result.put(
-                        isLogSetting || isStateSetting ? key.substring(key.indexOf('.') + 1) : key,
-                        value);
-            }
-        });
-        return result;
+                DeclaredSettings.settingsForPart(values, part));
     }
 
     /** Rejects settings for an unused plugin, which usually indicate a misspelled plugin name. */

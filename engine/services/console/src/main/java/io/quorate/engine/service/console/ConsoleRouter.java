@@ -26,10 +26,10 @@ import io.quorate.engine.service.console.status.LogoutQuery;
 import io.quorate.engine.service.console.status.OwnPasswordQuery;
 import io.quorate.engine.service.console.status.SupportQueries;
 import io.quorate.engine.service.extension.ExtensionHost;
-import io.quorate.engine.service.extension.ServerInfo;
 import io.quorate.engine.service.pipeline.RequestContext;
 import io.quorate.engine.service.support.ClusterStatusCollector;
 import io.quorate.engine.service.support.MetricsQuery;
+import io.quorate.engine.service.support.ServerInfo;
 import io.quorate.engine.state.KvReader;
 
 import java.time.InstantSource;

@@ -4,6 +4,7 @@ import io.quorate.api.http.HttpHandler;
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.engine.node.NodeApi;
 import io.quorate.engine.service.pipeline.Pipeline;
+import io.quorate.engine.service.support.ServerInfo;
 import io.quorate.engine.service.support.SupportCollector;
 
 import java.util.function.Supplier;

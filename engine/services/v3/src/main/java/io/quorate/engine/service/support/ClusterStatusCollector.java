@@ -8,7 +8,6 @@ import io.quorate.engine.node.config.ServerVersion;
 import io.quorate.engine.node.peer.PeerClient;
 import io.quorate.engine.node.peer.PeerProgress;
 import io.quorate.engine.node.peer.UnsupportedRequestException;
-import io.quorate.engine.service.extension.ServerInfo;
 import io.quorate.engine.state.model.Alarm;
 import io.quorate.engine.state.model.Member;
 

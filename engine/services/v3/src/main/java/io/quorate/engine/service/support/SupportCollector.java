@@ -3,7 +3,6 @@ package io.quorate.engine.service.support;
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.engine.node.NodeApi;
 import io.quorate.engine.node.peer.UnsupportedRequestException;
-import io.quorate.engine.service.extension.ServerInfo;
 import io.quorate.engine.service.support.MemberReport.Part;
 import io.quorate.engine.state.model.EtcdError;
 import io.quorate.engine.state.model.Member;

@@ -3,7 +3,7 @@ package io.quorate.engine.service.console.status;
 import io.quorate.engine.service.console.query.ConsoleException;
 import io.quorate.engine.service.console.query.ConsoleUser;
 import io.quorate.engine.service.console.query.QueryContext;
-import io.quorate.engine.service.extension.ServerInfo;
+import io.quorate.engine.service.support.ServerInfo;
 import io.quorate.engine.state.auth.AuthState;
 import io.quorate.engine.state.model.Caller;
 import io.quorate.engine.state.model.Permission;

@@ -1,8 +1,8 @@
 package io.quorate.engine.service.console.status;
 
 import io.quorate.engine.service.console.query.QueryContext;
-import io.quorate.engine.service.extension.ServerInfo;
 import io.quorate.engine.service.support.ProcessReport;
+import io.quorate.engine.service.support.ServerInfo;
 import io.quorate.engine.service.support.SupportCollector;
 
 import java.util.List;

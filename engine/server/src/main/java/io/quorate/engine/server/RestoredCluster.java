@@ -1,4 +1,4 @@
-package io.quorate.engine.server.offline;
+package io.quorate.engine.server;
 
 import static io.quorate.engine.settings.ClusteringSettings.INITIAL_CLUSTER_TOKEN;
 import static io.quorate.engine.settings.PluginSettings.PLUGINS_DIR;

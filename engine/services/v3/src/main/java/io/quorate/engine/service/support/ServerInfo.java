@@ -1,4 +1,4 @@
-package io.quorate.engine.service.extension;
+package io.quorate.engine.service.support;
 
 import java.nio.file.Path;
 import java.util.List;
