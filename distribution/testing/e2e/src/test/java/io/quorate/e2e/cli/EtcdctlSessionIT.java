@@ -327,7 +327,14 @@ final class EtcdctlSessionIT {
         String output =
                 "exit %d%n%s%n--- stderr%n%s".formatted(result.exitCode(), result.stdout(), stderr);
         // Only Quorate's etcdctl has these commands and this flag.
-        return output.replaceAll(
+        if (output.contains("\n  support-archive ")) {
+            // Its name widens the column by four characters.
+            output =
+                    output.replaceAll("(?m)^  support-archive .*\\R", "")
+                            .replaceAll("(?m)^(  [a-z-]+ +?) {4}(?=\\S)", "$1");
+        }
+        return output.replaceAll("(?m)^\\h+version\\h+Prints the product and .*\\R", "")
+                .replaceAll(
                         "(?m)^\\h+(check )?migration\\h+Check whether the cluster is ready .*\\R",
                         "")
                 .replaceAll("(?m)^\\h*credentials\\h+Gives an application access.*\\R", "")
