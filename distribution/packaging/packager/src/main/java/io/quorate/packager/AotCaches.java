@@ -52,7 +52,9 @@ final class AotCaches {
             if (!Files.exists(home.resolve("bin").resolve(command))) continue;
             try {
                 runInNamespace(
-                        staging, product.rename("QUORATE_AOT=record"), path + "/bin/" + command);
+                        staging,
+                        product.launcherVariable("AOT") + "=record",
+                        path + "/bin/" + command);
             } catch (PackagingException e) {
                 Path logFile = home.resolve("lib/" + command + ".aot.log");
                 if (!Files.exists(logFile)) throw e;

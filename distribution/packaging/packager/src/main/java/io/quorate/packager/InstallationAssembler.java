@@ -222,9 +222,9 @@ final class InstallationAssembler {
                 new ProcessBuilder(home.resolve("bin").resolve(product.server()).toString());
         etcd.command().addAll(List.of(args));
         etcd.environment().put("JAVA_HOME", System.getProperty("java.home"));
-        etcd.environment().put(product.rename("QUORATE_AOT"), "off");
+        etcd.environment().put(product.launcherVariable("AOT"), "off");
         etcd.environment()
-                .putIfAbsent(product.rename("QUORATE_JAVA_OPTS"), "-XX:TieredStopAtLevel=1");
+                .putIfAbsent(product.launcherVariable("JAVA_OPTS"), "-XX:TieredStopAtLevel=1");
         return ExternalTools.run(etcd.directory(recipe.directory().toFile()));
     }
 }

@@ -53,8 +53,8 @@ public final class EnvironmentVariables {
                         values::isSet,
                         Set.of(
                                 VERSION_VARIABLE,
-                                Product.CURRENT.rename("QUORATE_JAVA_OPTS"),
-                                Product.CURRENT.rename("QUORATE_AOT")));
+                                Product.CURRENT.launcherVariable("JAVA_OPTS"),
+                                Product.CURRENT.launcherVariable("AOT")));
         List<String> errors = new ArrayList<>();
         for (var variable : variables.values().entrySet()) {
             String name = variableName(variable.getKey());

@@ -148,6 +148,14 @@ public record Product(
         return clientPrefix().concat("_").concat(suffix);
     }
 
+    /**
+     * Returns the name of a variable of the start scripts, such as {@code QUORATE_AOT} for {@code
+     * AOT}.
+     */
+    public String launcherVariable(String suffix) {
+        return (isRenamed() ? serverPrefix() : "QUORATE") + "_" + suffix;
+    }
+
     private static String prefixOf(String command) {
         return command.toUpperCase(Locale.ROOT).replace('-', '_');
     }

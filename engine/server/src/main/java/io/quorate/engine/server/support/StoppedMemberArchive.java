@@ -8,6 +8,7 @@ import io.quorate.api.common.JsonReader;
 import io.quorate.api.common.Redaction;
 import io.quorate.engine.server.plugin.PluginRegistry;
 import io.quorate.engine.server.storage.MemberLayout;
+import io.quorate.engine.service.support.HealthWarning;
 import io.quorate.engine.service.support.MemberReport;
 import io.quorate.engine.service.support.MemberReport.Part;
 import io.quorate.engine.service.support.ProcessReport;
@@ -24,8 +25,6 @@ import java.util.Optional;
 
 /** Writes a support archive from the files and the log of a member that does not respond. */
 public final class StoppedMemberArchive {
-    private static final long LOW_SPACE_BYTES = 256 << 20;
-
     private StoppedMemberArchive() {}
 
     /**
@@ -57,7 +56,7 @@ public final class StoppedMemberArchive {
         }
         report.add(Part.WARNINGS, describeEnd(records));
         long freeBytes = layout.dataDir().toFile().getUsableSpace();
-        if (freeBytes < LOW_SPACE_BYTES) {
+        if (freeBytes < HealthWarning.LOW_SPACE_BYTES) {
             report.add(
                     Part.WARNINGS,
                     "This member has only %d MiB of free disk space.".formatted(freeBytes >> 20));

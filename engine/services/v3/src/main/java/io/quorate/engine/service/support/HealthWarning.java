@@ -22,6 +22,9 @@ public record HealthWarning(
         String remediation,
         String command,
         Optional<LastResort> lastResort) {
+    /** The free disk space below which a member is reported as short of space. */
+    public static final long LOW_SPACE_BYTES = 256 << 20;
+
     private static final long MAX_BACKUP_LAG_SECONDS = 60;
     private static final double MAX_STATE_MEMORY_USAGE = 0.8;
 
@@ -29,7 +32,6 @@ public record HealthWarning(
     public static final long MAX_LAG_ENTRIES = 1000;
 
     private static final long MAX_CLOCK_SKEW_MILLIS = 1000;
-    private static final long LOW_SPACE_BYTES = 256 << 20;
     private static final double MAX_QUOTA_USAGE = 0.8;
     private static final String STATUS_COMMAND = "etcdctl endpoint status --cluster -w table";
     private static final String DEFRAG_COMMAND = "etcdctl defrag --cluster";

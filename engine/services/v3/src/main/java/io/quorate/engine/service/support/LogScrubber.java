@@ -100,7 +100,7 @@ final class LogScrubber {
             if (name.equals("stacktrace")) {
                 json.value(frames(String.valueOf(value)));
             } else if (mayExplain && EXPLANATIONS.contains(name) && value instanceof String text) {
-                // Nobody has checked the message of an unexpected exception.
+                // The message of an unexpected exception may quote client data.
                 json.value(fields.containsKey("stacktrace") ? maskQuoted(text) : maskTokens(text));
             } else {
                 boolean isSafe =

@@ -16,7 +16,7 @@ import java.util.zip.ZipOutputStream;
 
 /** The files of one member in a support archive. Not thread-safe. */
 public final class MemberReport {
-    /** A longer file is truncated. All files of a member must fit in a peer's response. */
+    /** A longer file is truncated. */
     private static final int MAX_FILE_CHARS = 1 << 20;
 
     private final Map<Part, String> files = new EnumMap<>(Part.class);
