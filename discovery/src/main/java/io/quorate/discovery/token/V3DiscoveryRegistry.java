@@ -10,6 +10,7 @@ import io.quorate.api.client.Watch;
 import io.quorate.api.client.WatchCanceledException;
 import io.quorate.api.client.connection.ClientConfig;
 import io.quorate.api.client.internal.Clients;
+import io.quorate.api.client.rpc.ClientPolicy;
 import io.quorate.api.client.rpc.RpcClient;
 import io.quorate.api.proto.RangeRequest;
 import io.quorate.api.proto.RangeRequest.SortOrder;
@@ -37,7 +38,7 @@ final class V3DiscoveryRegistry implements DiscoveryRegistry {
     private final String membersPrefix;
 
     V3DiscoveryRegistry(ClientConfig config, String token) {
-        this.client = Clients.over(new RpcClient(config, RpcClient.Profile.TOOL));
+        this.client = Clients.over(new RpcClient(config, ClientPolicy.TOOL));
         this.sizeKey = "/_etcd/registry/" + token + "/_config/size";
         this.membersPrefix = "/_etcd/registry/" + token + "/members/";
     }

@@ -1,5 +1,7 @@
 package io.quorate.api.client;
 
+import static io.quorate.api.client.rpc.ClientPolicy.Rule.GUARDS_LOCKS;
+
 import com.google.protobuf.ByteString;
 
 import io.quorate.api.client.rpc.Backoff;
@@ -107,7 +109,9 @@ final class KeyDeletion {
         if (backoff == null) {
             backoff = rpc.newBackoff();
             rpc.log(
-                    rpc.failsOver() ? System.Logger.Level.WARNING : System.Logger.Level.DEBUG,
+                    rpc.follows(GUARDS_LOCKS)
+                            ? System.Logger.Level.WARNING
+                            : System.Logger.Level.DEBUG,
                     "the release of the key \"%s\" was refused, and will be repeated: %s"
                             .formatted(key.toStringUtf8(), failure.getMessage()));
         }

@@ -1,5 +1,7 @@
 package io.quorate.api.client;
 
+import static io.quorate.api.client.rpc.ClientPolicy.Rule.LEAVES_BAD_MEMBERS;
+
 import static java.util.Objects.requireNonNull;
 
 import io.grpc.CallOptions;
@@ -350,7 +352,7 @@ final class LeaseRenewer implements AutoCloseable {
             this.listener = listener;
             // The tools wait as long for the first response as etcd's do.
             Duration timeout =
-                    rpc.failsOver()
+                    rpc.follows(LEAVES_BAD_MEMBERS)
                             ? rpc.giveUpTimeout()
                             : rpc.config().connectTimeout().plusSeconds(1);
             this.deadlineNanos = System.nanoTime() + timeout.toNanos();

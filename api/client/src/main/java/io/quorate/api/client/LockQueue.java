@@ -1,5 +1,7 @@
 package io.quorate.api.client;
 
+import static io.quorate.api.client.rpc.ClientPolicy.Rule.GUARDS_LOCKS;
+
 import static java.util.Objects.requireNonNull;
 
 import com.google.protobuf.ByteString;
@@ -627,7 +629,7 @@ final class LockQueue {
 
     private void checkKey(LockKey own) {
         // Like etcd's, the tools do not poll their own key.
-        if (!table.rpc().failsOver()) return;
+        if (!table.rpc().follows(GUARDS_LOCKS)) return;
         if (keyCheck != null) keyCheck.cancel();
         KeyMonitor.Check check = table.monitor().newCheck(own.name, own.modRevision);
         keyCheck = check;

@@ -1,5 +1,8 @@
 package io.quorate.api.client;
 
+import static io.quorate.api.client.rpc.ClientPolicy.Rule.GUARDS_WATCHES;
+import static io.quorate.api.client.rpc.ClientPolicy.Rule.LEAVES_BAD_MEMBERS;
+
 import com.google.protobuf.ByteString;
 
 import io.grpc.Status;
@@ -149,7 +152,7 @@ public final class Watch implements AutoCloseable {
                                 new RequestFailedException(
                                         Status.UNAVAILABLE.withDescription(
                                                 "the server ended the watch")));
-        if (client.rpc().failsOver()) history.observe(response.getHeader());
+        if (client.rpc().follows(GUARDS_WATCHES)) history.observe(response.getHeader());
         if (!response.getCanceled()) return response;
         RequestFailedException failure = failureOf(response);
         if (failure instanceof CompactedException) throw failure;
@@ -173,7 +176,9 @@ public final class Watch implements AutoCloseable {
     /** Like etcd's, Quorate's tools report an overloaded member. */
     private boolean isRetryable(Status status) {
         RpcClient rpc = client.rpc();
-        return rpc.isRetryable(status, rpc.failsOver() ? RetryPolicy.PERSISTENT : RetryPolicy.READ);
+        return rpc.isRetryable(
+                status,
+                rpc.follows(LEAVES_BAD_MEMBERS) ? RetryPolicy.PERSISTENT : RetryPolicy.READ);
     }
 
     /** Opens streams until the server has created the watch on one. */
@@ -184,11 +189,11 @@ public final class Watch implements AutoCloseable {
                 var opened = opener.open();
                 opened.send(WatchRequest.newBuilder().setCreateRequest(create).build());
                 ResponseHeader header = receive(opened).getHeader();
-                if (client.rpc().failsOver()) {
+                if (client.rpc().follows(GUARDS_WATCHES)) {
                     Futures.await(history.verify(header, client.rpc(), request.getKey()));
                 }
                 if (nextRevision == 0) nextRevision = header.getRevision() + 1;
-                if (client.rpc().failsOver()) {
+                if (client.rpc().follows(GUARDS_WATCHES)) {
                     opened.whileIdle(PROGRESS_PERIOD, () -> opened.send(PROGRESS_REQUEST));
                 }
                 return opened;
@@ -209,7 +214,8 @@ public final class Watch implements AutoCloseable {
             boolean isWanted =
                     response.getWatchId() != ALL_WATCHES
                             ? request.getProgressNotify()
-                            : !client.rpc().failsOver() || progressRequested.getAndSet(false);
+                            : !client.rpc().follows(GUARDS_WATCHES)
+                                    || progressRequested.getAndSet(false);
             return isWanted ? Optional.of(response) : Optional.empty();
         }
         WatchResponse completeResponse = response;

@@ -14,6 +14,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.quorate.api.client.internal.Clients;
+import io.quorate.api.client.rpc.ClientPolicy;
 import io.quorate.api.client.rpc.RpcClient;
 import io.quorate.api.proto.KVGrpc;
 import io.quorate.api.proto.RangeRequest;
@@ -125,8 +126,7 @@ final class ClientFailureTest {
                         if (count.incrementAndGet() == failingThread) throw error;
                         return Thread.ofVirtual().unstarted(task);
                     };
-            var transport =
-                    new RpcClient(configFor(endpoint), RpcClient.Profile.APPLICATION, threads);
+            var transport = new RpcClient(configFor(endpoint), ClientPolicy.APPLICATION, threads);
             try (Client other = Clients.over(transport)) {
                 assertTrue(other.kv().get("a").isEmpty());
             }

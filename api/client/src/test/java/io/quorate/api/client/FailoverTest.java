@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.grpc.Status;
 import io.quorate.api.client.connection.ClientConfig;
 import io.quorate.api.client.internal.Clients;
+import io.quorate.api.client.rpc.ClientPolicy;
 import io.quorate.api.client.rpc.RpcClient;
 import io.quorate.api.proto.KVGrpc;
 import io.quorate.api.proto.LeaseKeepAliveResponse;
@@ -174,8 +175,8 @@ final class FailoverTest {
     void toolsWaitOnAMemberWithoutALeaderUnlessTheyRequireOne() throws IOException {
         var member = cluster.startMember();
         ClientConfig config = configFor(member.endpoint());
-        Client tool = closeLater(Clients.over(new RpcClient(config, RpcClient.Profile.TOOL)));
-        var strict = new RpcClient(config, RpcClient.Profile.TOOL_REQUIRING_LEADER);
+        Client tool = closeLater(Clients.over(new RpcClient(config, ClientPolicy.TOOL)));
+        var strict = new RpcClient(config, ClientPolicy.TOOL_REQUIRING_LEADER);
         Watch watch = closeLater(Clients.over(strict)).watch("a");
 
         member.reject(FakeCluster.NO_LEADER);

@@ -8,6 +8,7 @@ import io.helidon.webserver.http.HttpRouting;
 import io.quorate.api.client.Client;
 import io.quorate.api.client.connection.ClientConfig;
 import io.quorate.api.client.internal.Clients;
+import io.quorate.api.client.rpc.ClientPolicy;
 import io.quorate.api.client.rpc.RpcClient;
 import io.quorate.api.common.MemberUrl;
 import io.quorate.api.http.grpc.server.GrpcServerSettings;
@@ -95,7 +96,7 @@ public final class UpstreamMember extends TestMember {
                         .connectTimeout(timeout)
                         .callTimeout(timeout)
                         .build(),
-                RpcClient.Profile.TOOL);
+                ClientPolicy.TOOL);
     }
 
     @Override

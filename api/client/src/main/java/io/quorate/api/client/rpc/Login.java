@@ -1,5 +1,7 @@
 package io.quorate.api.client.rpc;
 
+import static io.quorate.api.client.rpc.ClientPolicy.Rule.LEAVES_BAD_MEMBERS;
+
 import io.grpc.Channel;
 import io.grpc.Metadata;
 import io.grpc.Status;
@@ -67,7 +69,7 @@ final class Login {
         long timeoutNanos = client.config().connectTimeout().toNanos();
         var options = client.streamOptions().withDeadlineAfter(timeoutNanos, TimeUnit.NANOSECONDS);
         var headers = new Metadata();
-        if (client.failsOver()) RpcClient.requireLeader(headers);
+        if (client.follows(LEAVES_BAD_MEMBERS)) RpcClient.requireLeader(headers);
         RetryingUnaryCall.startAttempt(
                 connection.newCall(AuthGrpc.getAuthenticateMethod(), options),
                 headers,
@@ -89,7 +91,8 @@ final class Login {
 
     private Status toFailure(Status status) {
         boolean triesAnotherMember =
-                client.failsOver() && status.getCode() == Status.Code.DEADLINE_EXCEEDED;
+                client.follows(LEAVES_BAD_MEMBERS)
+                        && status.getCode() == Status.Code.DEADLINE_EXCEEDED;
         Status failure =
                 triesAnotherMember
                         ? Status.UNAVAILABLE.withDescription("the member did not answer the login")

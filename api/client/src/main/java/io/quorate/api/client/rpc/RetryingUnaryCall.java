@@ -1,5 +1,7 @@
 package io.quorate.api.client.rpc;
 
+import static io.quorate.api.client.rpc.ClientPolicy.Rule.SHIELDS_FROM_APPLICATION;
+
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;
@@ -235,7 +237,9 @@ public final class RetryingUnaryCall<ReqT, RespT> {
         if (client.isInProcess()) {
             return isCaller ? options.withOption(InProcessServer.CALLER_WAITS, true) : options;
         }
-        boolean mayWrite = !client.failsOver() || (isCaller && client.survivesInterrupts());
+        boolean mayWrite =
+                !client.follows(SHIELDS_FROM_APPLICATION)
+                        || (isCaller && client.survivesInterrupts());
         return mayWrite ? options : options.withOption(GrpcClientConnection.ASYNC_WRITES, true);
     }
 

@@ -1,5 +1,10 @@
 package io.quorate.api.client.rpc;
 
+import static io.quorate.api.client.rpc.ClientPolicy.Rule.LEAVES_BAD_MEMBERS;
+import static io.quorate.api.client.rpc.ClientPolicy.Rule.REPORTS_MISSING_LEADER;
+import static io.quorate.api.client.rpc.ClientPolicy.Rule.REQUIRES_LEADER;
+import static io.quorate.api.client.rpc.ClientPolicy.Rule.SHIELDS_FROM_APPLICATION;
+
 import static java.util.Objects.requireNonNull;
 
 import com.google.protobuf.ByteString;
@@ -51,16 +56,6 @@ import java.util.function.Supplier;
  * lock, check it or release it. The application's load therefore cannot delay them.
  */
 public final class RpcClient implements AutoCloseable {
-    /** Where Quorate's programs must behave like etcd's, and not like the Java client. */
-    public enum Profile {
-        /** Leaves a member that has no leader, and checks that a watch stays in one history. */
-        APPLICATION,
-        /** Waits on a member that has no leader, like etcd's Go client. */
-        TOOL,
-        /** Fails a watch on a member that has no leader, like {@code etcdctl watch}. */
-        TOOL_REQUIRING_LEADER
-    }
-
     /** Where the client's code runs. A simulation replaces them all. */
     record Executors(
             ExecutorService blocking,
@@ -111,7 +106,7 @@ public final class RpcClient implements AutoCloseable {
             Thread.ofPlatform().daemon().name("quorate-client").factory();
 
     private final ClientConfig config;
-    private final Profile profile;
+    private final ClientPolicy clientPolicy;
     private final KeyPrefix namespace;
     private final @Nullable InProcessChannel channel;
     private final ExecutorService executor;
@@ -130,37 +125,37 @@ public final class RpcClient implements AutoCloseable {
      *
      * @throws IllegalArgumentException if the configuration has no endpoints
      */
-    public RpcClient(ClientConfig config, Profile profile) {
-        this(config, profile, THREADS);
+    public RpcClient(ClientConfig config, ClientPolicy policy) {
+        this(config, policy, THREADS);
     }
 
-    /** Like {@link #RpcClient(ClientConfig, Profile)}, with other threads for connections. */
-    public RpcClient(ClientConfig config, Profile profile, ThreadFactory threads) {
-        this(config, profile, Executors.of(threads), null);
+    /** Like {@link #RpcClient(ClientConfig, ClientPolicy)}, with other threads for connections. */
+    public RpcClient(ClientConfig config, ClientPolicy policy, ThreadFactory threads) {
+        this(config, policy, Executors.of(threads), null);
     }
 
     /** Creates a client of a member in this process. Endpoints, TLS and pings do not apply. */
     public RpcClient(ClientConfig config, InProcessChannel channel) {
-        this(config, Profile.APPLICATION, Executors.of(THREADS), channel);
+        this(config, ClientPolicy.APPLICATION, Executors.of(THREADS), channel);
     }
 
     RpcClient(
             ClientConfig config,
-            Profile profile,
+            ClientPolicy policy,
             Executors executors,
             @Nullable InProcessChannel channel) {
         if (channel == null && config.endpoints().isEmpty()) {
             throw new IllegalArgumentException("no endpoints");
         }
         this.config = config;
-        this.profile = profile;
+        this.clientPolicy = policy;
         this.namespace = new KeyPrefix(ByteString.copyFromUtf8(config.namespace()));
         this.channel = channel;
         rememberEndpoints(config.endpoints());
         this.executor = executors.blocking();
         this.timer = executors.timer();
         this.logWriter = executors.logWriter();
-        if (profile == Profile.APPLICATION) {
+        if (follows(SHIELDS_FROM_APPLICATION)) {
             this.ordinary =
                     new Lane(newConnections(), MAX_ORDINARY_CALLS, executors.newSerial().get());
             this.urgent = new Lane(newConnections(), MAX_URGENT_CALLS, executors.newSerial().get());
@@ -223,9 +218,9 @@ public final class RpcClient implements AutoCloseable {
         return config;
     }
 
-    /** Returns whether this client has the profile {@link Profile#APPLICATION}. */
-    public boolean failsOver() {
-        return profile == Profile.APPLICATION;
+    /** Returns whether this client's policy has a rule. */
+    public boolean follows(ClientPolicy.Rule rule) {
+        return clientPolicy.has(rule);
     }
 
     /** Returns the current endpoints: the configured ones, unless they have been replaced. */
@@ -286,7 +281,8 @@ public final class RpcClient implements AutoCloseable {
      * an application's client, sending then never writes to the socket.
      */
     public CallOptions streamOptions() {
-        return INLINE_CALLBACKS.withOption(GrpcClientConnection.ASYNC_WRITES, failsOver());
+        return INLINE_CALLBACKS.withOption(
+                GrpcClientConnection.ASYNC_WRITES, follows(SHIELDS_FROM_APPLICATION));
     }
 
     /** Returns whether an interrupt of the current thread cannot close a socket that it writes. */
@@ -332,7 +328,7 @@ public final class RpcClient implements AutoCloseable {
     public CompletableFuture<Metadata> headers(
             Channel connection, boolean needsLeader, @Nullable Deadline deadline) {
         var headers = new Metadata();
-        if (needsLeader && profile != Profile.TOOL) requireLeader(headers);
+        if (needsLeader && follows(REQUIRES_LEADER)) requireLeader(headers);
         config.authToken().ifPresent(token -> headers.put(TOKEN_KEY, token));
         if (login == null) return CompletableFuture.completedFuture(headers);
         return limit(
@@ -406,7 +402,8 @@ public final class RpcClient implements AutoCloseable {
 
     /** Learns from a failed attempt, so that the next one has a better member or a new token. */
     public void onFailure(Channel connection, Metadata headers, Status status) {
-        boolean isLearner = failsOver() && Statuses.text(status).equals(Statuses.LEARNER);
+        boolean isLearner =
+                follows(LEAVES_BAD_MEMBERS) && Statuses.text(status).equals(Statuses.LEARNER);
         if (status.getCode() == Status.Code.UNAVAILABLE
                 || isLearner
                 || Statuses.isFromProxy(status)) {
@@ -431,33 +428,35 @@ public final class RpcClient implements AutoCloseable {
 
     /** Returns whether another attempt can succeed, and is safe under the policy. */
     public boolean isRetryable(Status status, RetryPolicy policy) {
+        boolean failsOver = follows(LEAVES_BAD_MEMBERS);
         if (isClosed()) return false;
         if (isAuthRenewable(status)) return true;
         if (policy != RetryPolicy.PERSISTENT && isMisconfigured(status)) return false;
         String text = Statuses.text(status);
-        if (text.equals(Statuses.NO_LEADER) && profile == Profile.TOOL_REQUIRING_LEADER) {
+        if (text.equals(Statuses.NO_LEADER) && follows(REPORTS_MISSING_LEADER)) {
             return false;
         }
         if (text.equals(Statuses.PROPOSAL_DROPPED) || text.equals(Statuses.LEARNER)) {
-            return failsOver();
+            return failsOver;
         }
-        if (failsOver() && Statuses.isApplyBacklog(status)) return true;
+        if (failsOver && Statuses.isApplyBacklog(status)) return true;
         if (status.getCode() != Status.Code.UNAVAILABLE) {
             return policy == RetryPolicy.PERSISTENT
                     && (Statuses.isTemporary(status)
-                            || (failsOver() && Statuses.isFromProxy(status)));
+                            || (failsOver && Statuses.isFromProxy(status)));
         }
         // A proxy's client requires a leader in order to get this error.
         return policy != RetryPolicy.NON_IDEMPOTENT
                 || (Statuses.hadNoEffect(status)
-                        && (failsOver() || !text.equals(Statuses.NO_LEADER)));
+                        && (failsOver || !text.equals(Statuses.NO_LEADER)));
     }
 
     /**
      * Returns whether no endpoint was reached, and each for a reason that waiting does not cure.
      */
     public boolean isMisconfigured(Status status) {
-        if (!failsOver() || !(status.getCause() instanceof ConnectionException)) return false;
+        if (!follows(LEAVES_BAD_MEMBERS) || !(status.getCause() instanceof ConnectionException))
+            return false;
         List<ConnectionException> failures = ordinary.connections().latestFailures();
         return !failures.isEmpty()
                 && failures.stream()

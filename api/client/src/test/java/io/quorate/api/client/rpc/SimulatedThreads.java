@@ -60,7 +60,7 @@ public final class SimulatedThreads extends ScheduledThreadPoolExecutor {
                 ClientConfig.builder().backoff(Duration.ofMillis(1), Duration.ofMillis(1)).build();
         return new RpcClient(
                 config,
-                RpcClient.Profile.APPLICATION,
+                ClientPolicy.APPLICATION,
                 new RpcClient.Executors(this, this, () -> this, warning -> {}),
                 channel);
     }

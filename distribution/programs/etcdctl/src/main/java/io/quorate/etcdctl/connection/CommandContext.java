@@ -3,7 +3,7 @@ package io.quorate.etcdctl.connection;
 import io.grpc.MethodDescriptor;
 import io.quorate.api.client.connection.ClientConfig;
 import io.quorate.api.client.connection.ClientTlsConfig;
-import io.quorate.api.client.rpc.RpcClient;
+import io.quorate.api.client.rpc.ClientPolicy;
 import io.quorate.api.common.Latin1Strings;
 import io.quorate.api.common.Product;
 import io.quorate.api.common.Redaction;
@@ -169,7 +169,7 @@ public final class CommandContext {
     public EtcdctlClient connectForWatch() {
         return new EtcdctlClient(
                 config,
-                RpcClient.Profile.TOOL_REQUIRING_LEADER,
+                ClientPolicy.TOOL_REQUIRING_LEADER,
                 invocation.terminal(),
                 CLIENT_LOGGER_NAME);
     }

@@ -8,6 +8,7 @@ import io.quorate.api.client.Client;
 import io.quorate.api.client.ResponseStream;
 import io.quorate.api.client.connection.ClientConfig;
 import io.quorate.api.client.internal.Clients;
+import io.quorate.api.client.rpc.ClientPolicy;
 import io.quorate.api.client.rpc.LoginException;
 import io.quorate.api.client.rpc.RetryPolicy;
 import io.quorate.api.client.rpc.RpcClient;
@@ -38,12 +39,11 @@ public final class EtcdctlClient implements AutoCloseable {
      *     failure exits the tool; with any other, it is an ordinary RPC failure.
      */
     public EtcdctlClient(ClientConfig config, Terminal terminal, String loggerName) {
-        this(config, RpcClient.Profile.TOOL, terminal, loggerName);
+        this(config, ClientPolicy.TOOL, terminal, loggerName);
     }
 
-    EtcdctlClient(
-            ClientConfig config, RpcClient.Profile profile, Terminal terminal, String loggerName) {
-        this.transport = new RpcClient(config, profile);
+    EtcdctlClient(ClientConfig config, ClientPolicy policy, Terminal terminal, String loggerName) {
+        this.transport = new RpcClient(config, policy);
         this.delegate = Clients.over(transport);
         this.terminal = terminal;
         this.loggerName = loggerName;

@@ -10,6 +10,7 @@ import io.grpc.StatusRuntimeException;
 import io.quorate.api.client.Client;
 import io.quorate.api.client.connection.ClientConfig;
 import io.quorate.api.client.internal.Clients;
+import io.quorate.api.client.rpc.ClientPolicy;
 import io.quorate.api.client.rpc.RetryPolicy;
 import io.quorate.api.client.rpc.RpcClient;
 import io.quorate.api.common.LogFields;
@@ -86,9 +87,7 @@ public final class Upstream implements AutoCloseable {
         this.responseMemory = new ResponseMemory(memory, config.maxReceiveBytes());
         this.transport =
                 new RpcClient(
-                        config,
-                        RpcClient.Profile.TOOL,
-                        Thread.ofVirtual().name("upstream").factory());
+                        config, ClientPolicy.TOOL, Thread.ofVirtual().name("upstream").factory());
         this.client = Clients.over(transport);
         this.syncThread =
                 syncInterval.isPositive()

@@ -318,7 +318,7 @@ class SnapshotIT {
 
     /**
      * Removes what only Quorate's etcdutl has, its additional commands and the extra {@code
-     * migrate} flags, and normalizes the column widths that those flags change.
+     * migrate} flags, and normalizes the column widths that they change.
      */
     private static Exec.Result withoutExtensions(Exec.Result result) {
         return new Exec.Result(
@@ -330,7 +330,8 @@ class SnapshotIT {
     private static String withoutExtensions(String help) {
         String flags =
                 "crypto-plugin|into|no-ttl|plugins-dir|storage-\\w+|transformer|v2-keys|wal-dir";
-        return help.replaceAll("(?m)^ +(backups?|rollback|--(" + flags + ")) .*\n", "")
+        return help.replaceAll("(?m)^ +(backups?|rollback|support-archive|--(" + flags + ")) .*\n", "")
+                .replaceAll("(?m)^(  [a-z]+) +(?=[A-Z])", "$1 ")
                 .replaceAll("(?m)^( +(-\\w, )?--\\S+( \\S+)?) {2,}", "$1   ");
     }
 

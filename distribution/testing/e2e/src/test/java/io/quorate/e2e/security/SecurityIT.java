@@ -1,5 +1,7 @@
 package io.quorate.e2e.security;
 
+import io.quorate.api.proto.support.ArchiveRequest;
+import io.quorate.api.proto.support.SupportGrpc;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
@@ -82,6 +84,7 @@ final class SecurityIT {
                             AuthGrpc.getServiceDescriptor(),
                             LockGrpc.getServiceDescriptor(),
                             ElectionGrpc.getServiceDescriptor(),
+                            SupportGrpc.getServiceDescriptor(),
                             HealthGrpc.getServiceDescriptor())
                     .flatMap(service -> service.getMethods().stream())
                     .toList();
@@ -182,7 +185,7 @@ final class SecurityIT {
         }
         for (String token : List.of(changedUserToken, recreatedUserToken)) {
             for (ManagedChannel channel : channels) {
-                for (MethodDescriptor<?, ?> method : ALL_RPCS) {
+                for (MethodDescriptor<?, ?> method : rpcsBehind(channel, member)) {
                     String name = method.getFullMethodName();
                     String result = new Rpc<>(channel, method, "token", token).send();
                     assertEquals(
@@ -311,7 +314,7 @@ final class SecurityIT {
                         "User-Agent: Mozilla/5.0",
                         "Accept-Language: en"));
         for (ManagedChannel channel : List.of(channel(member.endpoint()), proxyChannel(member))) {
-            for (MethodDescriptor<?, ?> method : ALL_RPCS) {
+            for (MethodDescriptor<?, ?> method : rpcsBehind(channel, member)) {
                 String result = new Rpc<>(channel, method, "origin", "http://other.example").send();
                 assertContains("this origin", result, method.getFullMethodName());
             }
@@ -489,6 +492,14 @@ final class SecurityIT {
                 .collect(Collectors.toCollection(TreeSet::new));
     }
 
+    /** The proxy does not forward the Support service. */
+    private static List<MethodDescriptor<?, ?>> rpcsBehind(ManagedChannel channel, Member member) {
+        boolean isProxy = !channel.authority().equals(member.endpoint());
+        return ALL_RPCS.stream()
+                .filter(rpc -> !isProxy || !SupportGrpc.SERVICE_NAME.equals(rpc.getServiceName()))
+                .toList();
+    }
+
     // ---- gRPC
 
     private ManagedChannel channel(String endpoint) {
@@ -541,6 +552,8 @@ final class SecurityIT {
         }
 
         private static Message fillRequiredFields(Message.Builder request) {
+            // Its user and password would replace the token.
+            if (request instanceof ArchiveRequest.Builder) return request.build();
             for (FieldDescriptor field : request.getDescriptorForType().getFields()) {
                 switch (field.getName()) {
                     case "key", "name", "user", "role" ->
