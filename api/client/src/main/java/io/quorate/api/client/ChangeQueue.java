@@ -4,6 +4,8 @@ import static java.util.Objects.requireNonNull;
 
 import com.google.protobuf.ByteString;
 
+import io.quorate.api.client.call.Callbacks;
+
 import org.jspecify.annotations.Nullable;
 
 import java.util.ArrayDeque;
@@ -50,7 +52,7 @@ final class ChangeQueue {
     }
 
     void add(Batch batch) {
-        if (enqueue(batch)) client.callListener(this::deliver);
+        if (enqueue(batch)) client.callbacks().call(this::deliver);
     }
 
     /** Returns whether a thread must start to deliver. */
@@ -85,7 +87,7 @@ final class ChangeQueue {
     private void deliver() {
         for (Batch next = poll(); next != null; next = poll()) {
             Batch batch = next;
-            Client.runListener(() -> listener.accept(batch));
+            Callbacks.run(() -> listener.accept(batch));
         }
     }
 

@@ -12,7 +12,8 @@ public final class CompactedException extends RequestFailedException {
 
     private final WatchResponse response;
 
-    CompactedException(WatchResponse response) {
+    /** Creates an exception; see {@link #response}. */
+    public CompactedException(WatchResponse response) {
         super(Statuses.COMPACTED);
         this.response = response;
     }

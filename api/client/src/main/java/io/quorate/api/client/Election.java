@@ -4,6 +4,8 @@ import static java.util.Objects.requireNonNull;
 
 import com.google.protobuf.ByteString;
 
+import io.quorate.api.client.call.Futures;
+import io.quorate.api.client.worker.Worker;
 import io.quorate.api.proto.mvcc.KeyValue;
 
 import org.jspecify.annotations.Nullable;
@@ -70,7 +72,8 @@ public final class Election implements AutoCloseable {
         this.name = LockAttempt.checkName(name);
         this.value = requireNonNull(value, "value");
         this.task = requireNonNull(task, "task");
-        this.worker = new Worker(client, "the election \"" + name + "\"", this::campaignAndLead);
+        this.worker =
+                client.workers().newWorker("the election \"" + name + "\"", this::campaignAndLead);
         client.workers().start(worker, true);
     }
 

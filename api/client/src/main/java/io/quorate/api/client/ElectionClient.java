@@ -2,6 +2,7 @@ package io.quorate.api.client;
 
 import com.google.protobuf.ByteString;
 
+import io.quorate.api.client.call.Futures;
 import io.quorate.api.proto.election.CampaignResponse;
 import io.quorate.api.proto.election.ElectionGrpc;
 import io.quorate.api.proto.election.LeaderKey;

@@ -3,6 +3,7 @@ package io.quorate.api.client;
 import static java.util.Objects.requireNonNull;
 
 import io.grpc.Status;
+import io.quorate.api.client.call.Futures;
 import io.quorate.api.proto.TxnRequest;
 import io.quorate.api.proto.TxnResponse;
 
@@ -119,7 +120,7 @@ public final class FencedLock implements AutoCloseable {
      * @param action typically interrupts the work that the lock protects
      */
     public void onLoss(Runnable action) {
-        var unused = loss.thenRun(() -> client.callListener(action));
+        var unused = loss.thenRun(() -> client.callbacks().call(action));
     }
 
     /**

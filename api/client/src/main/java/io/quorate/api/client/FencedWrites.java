@@ -1,5 +1,6 @@
 package io.quorate.api.client;
 
+import io.quorate.api.client.call.Ops;
 import io.quorate.api.client.rpc.Statuses;
 import io.quorate.api.proto.PutRequest;
 import io.quorate.api.proto.RequestOp;
@@ -40,12 +41,12 @@ final class FencedWrites {
             boolean writesKey = unansweredRevision.get() >= expected;
             var fenced =
                     TxnRequest.newBuilder()
-                            .addCompare(Txn.modifiedAt(key.name, expected))
+                            .addCompare(Ops.modifiedAt(key.name, expected))
                             .addSuccess(RequestOp.newBuilder().setRequestTxn(request))
-                            .addFailure(Txn.read(key.name));
+                            .addFailure(Ops.read(key.name));
             if (writesKey) {
                 var touch = PutRequest.newBuilder().setIgnoreValue(true).setIgnoreLease(true);
-                fenced.addSuccess(Txn.write(touch.setKey(key.name)));
+                fenced.addSuccess(Ops.write(touch.setKey(key.name)));
             }
             TxnResponse response = send(fenced.build(), expected);
             if (response.getSucceeded()) {
@@ -55,7 +56,7 @@ final class FencedWrites {
                 TxnResponse nested = response.getResponses(0).getResponseTxn();
                 return Optional.of(nested.toBuilder().setHeader(response.getHeader()).build());
             }
-            Optional<KeyValue> found = Txn.keyIn(response, 0);
+            Optional<KeyValue> found = Ops.keyIn(response, 0);
             if (found.filter(key::matches).isEmpty()) {
                 key.lost.complete(key.deletedException());
                 key.queue.onRead(key, found);

@@ -10,7 +10,8 @@ import io.grpc.Status;
 public final class HistoryChangedException extends RequestFailedException {
     private static final long serialVersionUID = 1;
 
-    HistoryChangedException(String finding) {
+    /** Creates an exception whose message starts with what has changed. */
+    public HistoryChangedException(String finding) {
         super(
                 Status.FAILED_PRECONDITION.withDescription(
                         finding + "; discard what was read before, and read it again"));

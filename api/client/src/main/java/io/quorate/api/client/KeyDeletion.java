@@ -4,6 +4,7 @@ import static io.quorate.api.client.rpc.ClientPolicy.Rule.GUARDS_LOCKS;
 
 import com.google.protobuf.ByteString;
 
+import io.quorate.api.client.call.Ops;
 import io.quorate.api.client.rpc.Backoff;
 import io.quorate.api.client.rpc.RetryPolicy;
 import io.quorate.api.client.rpc.RpcClient;
@@ -72,8 +73,8 @@ final class KeyDeletion {
 
     private void attempt() {
         var txn = TxnRequest.newBuilder();
-        if (createRevision == 0) txn.addSuccess(Txn.read(key));
-        else txn.addCompare(Txn.createdAt(key, createRevision)).addSuccess(Txn.deletion(key));
+        if (createRevision == 0) txn.addSuccess(Ops.read(key));
+        else txn.addCompare(Ops.createdAt(key, createRevision)).addSuccess(Ops.deletion(key));
         var call = rpc.newCall(KVGrpc.getTxnMethod(), txn.build(), RetryPolicy.PERSISTENT).urgent();
         var unused =
                 call.start()
@@ -89,7 +90,7 @@ final class KeyDeletion {
     }
 
     private void onResponse(TxnResponse response) {
-        Optional<KeyValue> found = createRevision == 0 ? Txn.keyIn(response, 0) : Optional.empty();
+        Optional<KeyValue> found = createRevision == 0 ? Ops.keyIn(response, 0) : Optional.empty();
         if (found.isPresent()) {
             createRevision = found.get().getCreateRevision();
             attempt();

@@ -6,6 +6,9 @@ import io.grpc.CallOptions;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.quorate.api.client.call.Failures;
+import io.quorate.api.client.call.Futures;
+import io.quorate.api.client.call.Ops;
 import io.quorate.api.client.rpc.RetryPolicy;
 import io.quorate.api.client.rpc.RpcClient;
 import io.quorate.api.client.rpc.Statuses;
@@ -146,7 +149,7 @@ final class KeyMonitor {
     /** A member answers a transaction without operations from its own state. */
     private CompletableFuture<Void> compare(List<Check> batch) {
         var txn = TxnRequest.newBuilder();
-        for (Check check : batch) txn.addCompare(Txn.modifiedAt(check.key, check.modRevision));
+        for (Check check : batch) txn.addCompare(Ops.modifiedAt(check.key, check.modRevision));
         return send(txn)
                 .thenCompose(response ->
                         response.getSucceeded()
@@ -158,13 +161,13 @@ final class KeyMonitor {
 
     private CompletableFuture<Void> read(List<Check> batch) {
         var txn = TxnRequest.newBuilder();
-        for (Check check : batch) txn.addSuccess(Txn.read(check.key));
+        for (Check check : batch) txn.addSuccess(Ops.read(check.key));
         return send(txn)
                 .thenAcceptAsync(
                         response -> {
                             for (int i = 0; i < batch.size(); i++) {
                                 Check check = batch.get(i);
-                                Optional<KeyValue> found = Txn.keyIn(response, i);
+                                Optional<KeyValue> found = Ops.keyIn(response, i);
                                 if (found.map(KeyValue::getModRevision).orElse(0L)
                                                 != check.modRevision
                                         && checks.remove(check)) {
@@ -186,7 +189,7 @@ final class KeyMonitor {
     private CompletableFuture<Void> findDeletions(List<Check> batch) {
         if (batch.size() > 1) return compareHalves(batch);
         Check check = batch.getFirst();
-        return send(TxnRequest.newBuilder().addCompare(Txn.modifiedAt(check.key, 0)))
+        return send(TxnRequest.newBuilder().addCompare(Ops.modifiedAt(check.key, 0)))
                 .thenAcceptAsync(
                         response -> {
                             // A member that lags may not have the key yet.

@@ -34,11 +34,6 @@ public final class Keys {
         return KeyPrefix.prefixEnd(prefix);
     }
 
-    /** Returns the smallest key that is greater than a key. */
-    static ByteString after(ByteString key) {
-        return key.concat(ZERO_BYTE);
-    }
-
     /**
      * Returns the {@code range_end} that selects all keys greater than or equal to {@code key}: a
      * single zero byte.

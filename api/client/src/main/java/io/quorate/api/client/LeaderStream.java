@@ -2,6 +2,7 @@ package io.quorate.api.client;
 
 import com.google.protobuf.ByteString;
 
+import io.quorate.api.client.call.StreamOpener;
 import io.quorate.api.client.rpc.RetryPolicy;
 import io.quorate.api.proto.ResponseHeader;
 import io.quorate.api.proto.WatchResponse;

@@ -3,6 +3,8 @@ package io.quorate.api.client;
 import static java.util.Objects.requireNonNull;
 
 import io.grpc.Status;
+import io.quorate.api.client.call.Failures;
+import io.quorate.api.client.call.Futures;
 import io.quorate.api.client.rpc.RetryPolicy;
 import io.quorate.api.client.rpc.RpcClient;
 import io.quorate.api.proto.LeaseGrantRequest;
@@ -125,7 +127,7 @@ public final class LeaseClient {
      * @throws RequestFailedException if the first renewal is refused, or is not answered in time
      */
     public LeaseKeepAlive keepAlive(long id) {
-        return renewer.register(id, null, client.listeners());
+        return renewer.register(id, null, client.callbacks().listeners());
     }
 
     /**
@@ -135,6 +137,7 @@ public final class LeaseClient {
      *     may block, and then gets only the latest renewal. Its exceptions are logged
      */
     public LeaseKeepAlive keepAlive(long id, Consumer<LeaseKeepAliveResponse> onRenewal) {
-        return renewer.register(id, requireNonNull(onRenewal, "onRenewal"), client.listeners());
+        return renewer.register(
+                id, requireNonNull(onRenewal, "onRenewal"), client.callbacks().listeners());
     }
 }

@@ -6,7 +6,8 @@ import io.quorate.api.client.rpc.Statuses;
 public final class LeaseNotFoundException extends RequestFailedException {
     private static final long serialVersionUID = 1;
 
-    LeaseNotFoundException() {
+    /** Creates an exception with the status that etcd returns. */
+    public LeaseNotFoundException() {
         super(Statuses.LEASE_NOT_FOUND);
     }
 }

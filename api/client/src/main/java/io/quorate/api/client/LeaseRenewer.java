@@ -10,6 +10,8 @@ import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.quorate.api.client.call.Callbacks;
+import io.quorate.api.client.call.Failures;
 import io.quorate.api.client.rpc.Backoff;
 import io.quorate.api.client.rpc.RetryPolicy;
 import io.quorate.api.client.rpc.RpcClient;
@@ -414,7 +416,7 @@ final class LeaseRenewer implements AutoCloseable {
         private void runListener() {
             for (var response = takeUndelivered(); response != null; response = takeUndelivered()) {
                 LeaseKeepAliveResponse renewal = response;
-                Client.runListener(() -> requireNonNull(listener).accept(renewal));
+                Callbacks.run(() -> requireNonNull(listener).accept(renewal));
             }
         }
 

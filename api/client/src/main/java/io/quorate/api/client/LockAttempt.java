@@ -5,6 +5,8 @@ import static java.util.Objects.requireNonNull;
 import com.google.protobuf.ByteString;
 
 import io.grpc.Deadline;
+import io.quorate.api.client.call.Failures;
+import io.quorate.api.client.call.Futures;
 
 import org.jspecify.annotations.Nullable;
 
@@ -100,7 +102,7 @@ final class LockAttempt {
                 boolean mayQueueAgain =
                         ownSession == null
                                 && !session.isAlive()
-                                && !client.isClosed()
+                                && !client.rpc().isClosing()
                                 && !Thread.currentThread().isInterrupted();
                 if (!mayQueueAgain) throw e;
             }

@@ -4,6 +4,9 @@ import com.google.protobuf.ByteString;
 
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.quorate.api.client.call.Failures;
+import io.quorate.api.client.call.Futures;
+import io.quorate.api.client.call.Ops;
 import io.quorate.api.client.rpc.RetryPolicy;
 import io.quorate.api.client.rpc.RpcClient;
 import io.quorate.api.proto.LeaseGrpc;
@@ -82,7 +85,7 @@ public final class LockClient {
         LockInfo.Claim holder = seen.holder();
         return client.kv()
                 .txn()
-                .when(Txn.createdAt(Keys.of(holder.key()), holder.fencingToken()))
+                .when(Ops.createdAt(Keys.of(holder.key()), holder.fencingToken()))
                 .delete(holder.key())
                 .commit()
                 .getSucceeded();

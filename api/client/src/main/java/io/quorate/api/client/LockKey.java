@@ -3,6 +3,7 @@ package io.quorate.api.client;
 import com.google.protobuf.ByteString;
 
 import io.grpc.Status;
+import io.quorate.api.client.call.Ops;
 import io.quorate.api.client.rpc.RetryingUnaryCall;
 import io.quorate.api.proto.PutRequest;
 import io.quorate.api.proto.RequestOp;
@@ -58,7 +59,7 @@ final class LockKey {
 
     RequestOp put() {
 
-        return Txn.write(
+        return Ops.write(
                 PutRequest.newBuilder().setKey(name).setValue(value).setLease(queue.id().lease()));
     }
 

@@ -11,7 +11,8 @@ import org.jspecify.annotations.Nullable;
 public final class LockLostException extends RequestFailedException {
     private static final long serialVersionUID = 1;
 
-    LockLostException(String name, @Nullable Throwable cause) {
+    /** Creates an exception for the lock with the given name. */
+    public LockLostException(String name, @Nullable Throwable cause) {
         super(
                 Status.ABORTED
                         .withDescription(

@@ -7,6 +7,9 @@ import static java.util.Objects.requireNonNull;
 import com.google.protobuf.ByteString;
 
 import io.grpc.StatusRuntimeException;
+import io.quorate.api.client.call.Failures;
+import io.quorate.api.client.call.History;
+import io.quorate.api.client.call.Ops;
 import io.quorate.api.client.rpc.RetryPolicy;
 import io.quorate.api.client.rpc.RetryingUnaryCall;
 import io.quorate.api.proto.Compare;
@@ -294,18 +297,18 @@ final class LockQueue {
 
     private void create() {
         LockKey next = key();
-        var txn = creation(next).addFailure(Txn.read(next.name));
+        var txn = creation(next).addFailure(Ops.read(next.name));
         write(
                 txn,
                 response -> {
                     if (response.getSucceeded()) onCreated(response);
-                    else adopt(Txn.keyIn(response, 0).orElseThrow());
+                    else adopt(Ops.keyIn(response, 0).orElseThrow());
                 });
     }
 
     private static TxnRequest.Builder creation(LockKey next) {
         return TxnRequest.newBuilder()
-                .addCompare(Txn.createdAt(next.name, 0))
+                .addCompare(Ops.createdAt(next.name, 0))
                 .addSuccess(next.put())
                 .addSuccess(next.predecessors.readPage(0));
     }
@@ -315,7 +318,7 @@ final class LockQueue {
         LockKey next = key();
         long lastEarlierTicket = lastTicket;
         Compare isEmpty =
-                Txn.createdAt(prefix, 0).toBuilder().setRangeEnd(Keys.prefixEnd(prefix)).build();
+                Ops.createdAt(prefix, 0).toBuilder().setRangeEnd(Keys.prefixEnd(prefix)).build();
         write(
                 creation(next).setCompare(0, isEmpty).addFailure(next.predecessors.readPage(0)),
                 response -> {
@@ -365,8 +368,8 @@ final class LockQueue {
         state = State.JOINING;
         var txn =
                 creation(next)
-                        .addCompare(Txn.createdAt(held.name, held.createRevision))
-                        .addSuccess(0, Txn.deletion(held.name));
+                        .addCompare(Ops.createdAt(held.name, held.createRevision))
+                        .addSuccess(0, Ops.deletion(held.name));
         var call = newCall(txn, RetryPolicy.NON_IDEMPOTENT);
         handedOver = held;
         if (!isTimingHandOver) timeHandOver(held);
@@ -436,7 +439,7 @@ final class LockQueue {
         stopChecks();
         state = State.READING;
         LockKey own = key();
-        var txn = TxnRequest.newBuilder().addCompare(Txn.createdAt(own.name, own.createRevision));
+        var txn = TxnRequest.newBuilder().addCompare(Ops.createdAt(own.name, own.createRevision));
         if (writesValue) txn.addSuccess(own.put());
         txn.addSuccess(own.predecessors.readPage(own.createRevision - 1));
         send(

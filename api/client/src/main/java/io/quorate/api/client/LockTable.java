@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 
 import io.grpc.Deadline;
 import io.grpc.Status;
+import io.quorate.api.client.call.Futures;
 import io.quorate.api.client.rpc.RpcClient;
 import io.quorate.api.client.rpc.Statuses;
 import io.quorate.api.proto.ResponseHeader;

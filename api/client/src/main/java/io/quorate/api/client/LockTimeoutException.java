@@ -8,7 +8,8 @@ import java.time.Duration;
 public final class LockTimeoutException extends RequestFailedException {
     private static final long serialVersionUID = 1;
 
-    LockTimeoutException(String name, Duration timeout, Status reason) {
+    /** Creates an exception with the code and the cause of the given status. */
+    public LockTimeoutException(String name, Duration timeout, Status reason) {
         super(
                 reason.withDescription(
                         "the lock \""

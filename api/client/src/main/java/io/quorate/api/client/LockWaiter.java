@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 import com.google.protobuf.ByteString;
 
 import io.grpc.Deadline;
+import io.quorate.api.client.call.Futures;
 
 import org.jspecify.annotations.Nullable;
 

@@ -1,5 +1,6 @@
 package io.quorate.api.client;
 
+import io.quorate.api.client.call.SnapshotDownloader;
 import io.quorate.api.common.DurableFiles;
 import io.quorate.api.common.Platform;
 import io.quorate.api.proto.AlarmRequest;

@@ -16,7 +16,8 @@ import org.jspecify.annotations.Nullable;
 public final class OutcomeUnknownException extends StatusRuntimeException {
     private static final long serialVersionUID = 1;
 
-    OutcomeUnknownException(Status status, @Nullable Metadata trailers) {
+    /** Creates an exception with the trailers of the response, if any. */
+    public OutcomeUnknownException(Status status, @Nullable Metadata trailers) {
         super(status, trailers);
     }
 }

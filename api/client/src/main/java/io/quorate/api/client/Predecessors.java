@@ -2,6 +2,7 @@ package io.quorate.api.client;
 
 import com.google.protobuf.ByteString;
 
+import io.quorate.api.client.call.Ops;
 import io.quorate.api.proto.RangeRequest;
 import io.quorate.api.proto.RangeResponse;
 import io.quorate.api.proto.RequestOp;
@@ -79,7 +80,7 @@ final class Predecessors {
                 remaining.put(kv.getKey(), kv);
             }
         }
-        nextPageStart = page.getMore() ? Keys.after(page.getKvsList().getLast().getKey()) : null;
+        nextPageStart = page.getMore() ? Ops.keyAfter(page.getKvsList().getLast().getKey()) : null;
     }
 
     /** Ignores the deletion of an earlier key with the same name. */

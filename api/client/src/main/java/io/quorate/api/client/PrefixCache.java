@@ -7,6 +7,9 @@ import com.google.protobuf.ByteString;
 import io.grpc.Deadline;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.quorate.api.client.call.Callbacks;
+import io.quorate.api.client.call.Futures;
+import io.quorate.api.client.worker.Worker;
 import io.quorate.api.proto.ResponseHeader;
 import io.quorate.api.proto.mvcc.Event;
 import io.quorate.api.proto.mvcc.KeyValue;
@@ -117,7 +120,8 @@ public final class PrefixCache implements AutoCloseable {
         this.client = client;
         this.prefix = requireNonNull(prefix, "prefix");
         this.maxBytes = maxBytes;
-        this.worker = new Worker(client, "the cache of \"" + prefix + "\"", this::loadAndFollow);
+        this.worker =
+                client.workers().newWorker("the cache of \"" + prefix + "\"", this::loadAndFollow);
         client.workers().start(worker, false);
     }
 
@@ -194,7 +198,7 @@ public final class PrefixCache implements AutoCloseable {
         addBatchListener(batch -> {
             for (ChangeQueue.Step step : batch.steps()) {
                 if (isClosed) return;
-                Client.runListener(() -> listener.accept(convert.apply(step)));
+                Callbacks.run(() -> listener.accept(convert.apply(step)));
             }
         });
     }

@@ -3,8 +3,11 @@ package io.quorate.api.client;
 import io.grpc.CallOptions;
 import io.grpc.Deadline;
 import io.grpc.Metadata;
+import io.quorate.api.client.call.Futures;
+import io.quorate.api.client.call.Ops;
 import io.quorate.api.client.rpc.RetryPolicy;
 import io.quorate.api.client.rpc.RetryingUnaryCall;
+import io.quorate.api.client.worker.Worker;
 import io.quorate.api.proto.KVGrpc;
 import io.quorate.api.proto.PutRequest;
 import io.quorate.api.proto.TxnRequest;
@@ -48,7 +51,7 @@ public final class Registration implements AutoCloseable {
         this.put = PutRequest.newBuilder().setKey(Keys.of(key)).setValue(Keys.of(value)).build();
         this.ttl = ttl;
         this.description = "the registration \"" + key + "\"";
-        this.worker = new Worker(client, description, this::register);
+        this.worker = client.workers().newWorker(description, this::register);
         client.workers().start(worker, true);
     }
 
@@ -98,7 +101,7 @@ public final class Registration implements AutoCloseable {
             owner = null;
             send(
                     TxnRequest.newBuilder()
-                            .addSuccess(Txn.write(put.toBuilder().setLease(session.leaseId()))),
+                            .addSuccess(Ops.write(put.toBuilder().setLease(session.leaseId()))),
                     response -> {
                         session.observe(put.getKey(), response.getHeader());
                         owner = session;
@@ -125,8 +128,8 @@ public final class Registration implements AutoCloseable {
             var attach = PutRequest.newBuilder().setKey(put.getKey()).setIgnoreValue(true);
             send(
                     TxnRequest.newBuilder()
-                            .addCompare(Txn.modifiedAt(put.getKey(), modRevision))
-                            .addSuccess(Txn.write(attach.setLease(session.leaseId()))),
+                            .addCompare(Ops.modifiedAt(put.getKey(), modRevision))
+                            .addSuccess(Ops.write(attach.setLease(session.leaseId()))),
                     response -> awaitChange(modRevision));
         }
 
@@ -164,7 +167,7 @@ public final class Registration implements AutoCloseable {
 
         /** Another client may have put the key since the last check. */
         private CompletableFuture<TxnResponse> deleteIfDetached(Deadline readDeadline) {
-            TxnRequest query = TxnRequest.newBuilder().addSuccess(Txn.read(put.getKey())).build();
+            TxnRequest query = TxnRequest.newBuilder().addSuccess(Ops.read(put.getKey())).build();
             var options = CallOptions.DEFAULT.withDeadline(readDeadline);
             return client.rpc()
                     .newCall(
@@ -175,15 +178,15 @@ public final class Registration implements AutoCloseable {
                             options)
                     .start()
                     .thenCompose(read ->
-                            Txn.keyIn(read, 0)
+                            Ops.keyIn(read, 0)
                                     .filter(kv -> kv.getLease() == 0)
                                     .map(kv ->
                                             TxnRequest.newBuilder()
                                                     .addCompare(
-                                                            Txn.modifiedAt(
+                                                            Ops.modifiedAt(
                                                                     kv.getKey(),
                                                                     kv.getModRevision()))
-                                                    .addSuccess(Txn.deletion(kv.getKey())))
+                                                    .addSuccess(Ops.deletion(kv.getKey())))
                                     .map(deletion -> newCall(deletion).start())
                                     .orElseGet(() -> CompletableFuture.completedFuture(read)));
         }

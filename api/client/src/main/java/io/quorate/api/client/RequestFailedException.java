@@ -16,11 +16,13 @@ import org.jspecify.annotations.Nullable;
 public class RequestFailedException extends StatusRuntimeException {
     private static final long serialVersionUID = 1;
 
-    RequestFailedException(Status status) {
+    /** Creates an exception without trailers. */
+    public RequestFailedException(Status status) {
         super(status);
     }
 
-    RequestFailedException(Status status, @Nullable Metadata trailers) {
+    /** Creates an exception with the trailers of the response, if any. */
+    public RequestFailedException(Status status, @Nullable Metadata trailers) {
         super(status, trailers);
     }
 }

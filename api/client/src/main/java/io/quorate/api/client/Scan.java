@@ -5,6 +5,9 @@ import com.google.protobuf.ByteString;
 import io.grpc.CallOptions;
 import io.grpc.Metadata;
 import io.grpc.StatusRuntimeException;
+import io.quorate.api.client.call.Failures;
+import io.quorate.api.client.call.History;
+import io.quorate.api.client.call.Ops;
 import io.quorate.api.client.rpc.RetryPolicy;
 import io.quorate.api.client.rpc.RpcClient;
 import io.quorate.api.client.rpc.Statuses;
@@ -100,7 +103,7 @@ public final class Scan implements Iterable<KeyValue> {
         long limit = Math.min(keys * MAX_PAGE_GROWTH, keys * PAGE_BYTES / page.getSerializedSize());
         var rest =
                 request.toBuilder()
-                        .setKey(Keys.after(page.getKvsList().getLast().getKey()))
+                        .setKey(Ops.keyAfter(page.getKvsList().getLast().getKey()))
                         .setRevision(revision());
         RangeResponse next = read(rest, Math.clamp(limit, 1, MAX_PAGE_KEYS));
         history.observe(next.getHeader());

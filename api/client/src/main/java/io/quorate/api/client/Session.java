@@ -4,6 +4,9 @@ import com.google.protobuf.ByteString;
 
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.quorate.api.client.call.Failures;
+import io.quorate.api.client.call.Futures;
+import io.quorate.api.client.call.History;
 import io.quorate.api.proto.LeaseGrantResponse;
 import io.quorate.api.proto.LeaseKeepAliveResponse;
 import io.quorate.api.proto.ResponseHeader;
@@ -123,7 +126,8 @@ public final class Session implements AutoCloseable {
      */
     public void onLoss(Runnable action) {
         var unused =
-                ended.thenAccept(reason -> reason.ifPresent(lost -> client.callListener(action)));
+                ended.thenAccept(
+                        reason -> reason.ifPresent(lost -> client.callbacks().call(action)));
     }
 
     /**

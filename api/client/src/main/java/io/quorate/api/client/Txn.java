@@ -2,17 +2,14 @@ package io.quorate.api.client;
 
 import com.google.protobuf.ByteString;
 
+import io.quorate.api.client.call.Ops;
 import io.quorate.api.proto.Compare;
-import io.quorate.api.proto.DeleteRangeRequest;
 import io.quorate.api.proto.PutRequest;
-import io.quorate.api.proto.RangeRequest;
 import io.quorate.api.proto.RequestOp;
 import io.quorate.api.proto.TxnRequest;
 import io.quorate.api.proto.TxnResponse;
 import io.quorate.api.proto.mvcc.KeyValue;
 
-import java.util.List;
-import java.util.Optional;
 import java.util.function.Function;
 
 /**
@@ -39,13 +36,13 @@ public final class Txn {
 
     /** Requires that a key does not exist. */
     public Txn ifAbsent(String key) {
-        return when(createdAt(Keys.of(key), 0));
+        return when(Ops.createdAt(Keys.of(key), 0));
     }
 
     /** Requires that a key exists. */
     public Txn ifPresent(String key) {
         return when(
-                createdAt(Keys.of(key), 0).toBuilder()
+                Ops.createdAt(Keys.of(key), 0).toBuilder()
                         .setResult(Compare.CompareResult.GREATER)
                         .build());
     }
@@ -53,14 +50,14 @@ public final class Txn {
     /** Requires that a key exists and has the given value. */
     public Txn ifValue(String key, String value) {
         return when(
-                compare(Keys.of(key), Compare.CompareTarget.VALUE)
+                Ops.compare(Keys.of(key), Compare.CompareTarget.VALUE)
                         .setValue(Keys.of(value))
                         .build());
     }
 
     /** Requires that a key has been neither written nor deleted since it was read. */
     public Txn ifUnchanged(KeyValue read) {
-        return when(modifiedAt(read.getKey(), read.getModRevision()));
+        return when(Ops.modifiedAt(read.getKey(), read.getModRevision()));
     }
 
     /** Requires any condition of etcd's API. */
@@ -89,17 +86,17 @@ public final class Txn {
     }
 
     Txn put(PutRequest.Builder put) {
-        return then(write(put));
+        return then(Ops.write(put));
     }
 
     /** Deletes a key, if it exists. */
     public Txn delete(String key) {
-        return then(deletion(Keys.of(key)));
+        return then(Ops.deletion(Keys.of(key)));
     }
 
     /** Reads a key. The response has one result for each applied operation, in their order. */
     public Txn get(String key) {
-        return then(read(Keys.of(key)));
+        return then(Ops.read(Keys.of(key)));
     }
 
     /** Adds any operation of etcd's API. */
@@ -124,39 +121,5 @@ public final class Txn {
      */
     public TxnResponse commit() {
         return committer.apply(request.build());
-    }
-
-    static Compare createdAt(ByteString key, long revision) {
-        return compare(key, Compare.CompareTarget.CREATE).setCreateRevision(revision).build();
-    }
-
-    static Compare modifiedAt(ByteString key, long revision) {
-        return compare(key, Compare.CompareTarget.MOD).setModRevision(revision).build();
-    }
-
-    static RequestOp read(ByteString key) {
-        return RequestOp.newBuilder()
-                .setRequestRange(RangeRequest.newBuilder().setKey(key))
-                .build();
-    }
-
-    static RequestOp write(PutRequest.Builder put) {
-        return RequestOp.newBuilder().setRequestPut(put).build();
-    }
-
-    static RequestOp deletion(ByteString key) {
-        var delete = DeleteRangeRequest.newBuilder().setKey(key);
-        return RequestOp.newBuilder().setRequestDeleteRange(delete).build();
-    }
-
-    /** Returns the result of the {@link #read} at an index of the applied operations. */
-    static Optional<KeyValue> keyIn(TxnResponse response, int index) {
-        List<KeyValue> found = response.getResponses(index).getResponseRange().getKvsList();
-        return found.isEmpty() ? Optional.empty() : Optional.of(found.getFirst());
-    }
-
-    /** Starts a test for equality. */
-    static Compare.Builder compare(ByteString key, Compare.CompareTarget target) {
-        return Compare.newBuilder().setKey(key).setTarget(target);
     }
 }

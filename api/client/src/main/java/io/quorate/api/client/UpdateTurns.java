@@ -1,6 +1,7 @@
 package io.quorate.api.client;
 
 import io.grpc.Deadline;
+import io.quorate.api.client.call.Failures;
 import io.quorate.api.client.rpc.RpcClient;
 
 import java.util.Map;

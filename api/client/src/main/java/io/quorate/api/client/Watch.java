@@ -7,6 +7,10 @@ import com.google.protobuf.ByteString;
 
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.quorate.api.client.call.Futures;
+import io.quorate.api.client.call.History;
+import io.quorate.api.client.call.RpcStream;
+import io.quorate.api.client.call.StreamOpener;
 import io.quorate.api.client.rpc.RetryPolicy;
 import io.quorate.api.client.rpc.RpcClient;
 import io.quorate.api.client.rpc.Statuses;
@@ -61,7 +65,7 @@ public final class Watch implements AutoCloseable {
     private final History history;
 
     private final StreamOpener<WatchRequest, WatchResponse> opener;
-    private volatile BidiStream<WatchRequest, WatchResponse> stream;
+    private volatile RpcStream<WatchRequest, WatchResponse> stream;
 
     /** The revision to resume from; 0 until the server has reported its current revision. */
     private volatile long nextRevision;
@@ -145,7 +149,7 @@ public final class Watch implements AutoCloseable {
         }
     }
 
-    private WatchResponse receive(BidiStream<WatchRequest, WatchResponse> source) {
+    private WatchResponse receive(RpcStream<WatchRequest, WatchResponse> source) {
         WatchResponse response =
                 source.next()
                         .orElseThrow(() ->
@@ -182,7 +186,7 @@ public final class Watch implements AutoCloseable {
     }
 
     /** Opens streams until the server has created the watch on one. */
-    private BidiStream<WatchRequest, WatchResponse> create(RetryPolicy policy) {
+    private RpcStream<WatchRequest, WatchResponse> create(RetryPolicy policy) {
         var create = request.toBuilder().setStartRevision(nextRevision);
         while (true) {
             try {

@@ -9,7 +9,8 @@ public final class WatchCanceledException extends RequestFailedException {
 
     private final WatchResponse response;
 
-    WatchCanceledException(WatchResponse response) {
+    /** Creates an exception from the response that canceled the watch. */
+    public WatchCanceledException(WatchResponse response) {
         super(Status.FAILED_PRECONDITION.withDescription(reason(response)));
         this.response = response;
     }

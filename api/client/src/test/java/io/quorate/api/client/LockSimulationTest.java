@@ -7,6 +7,7 @@ import com.google.protobuf.ByteString;
 
 import io.grpc.Deadline;
 import io.quorate.api.client.SimulatedMember.Weakening;
+import io.quorate.api.client.call.Ops;
 import io.quorate.api.client.internal.Clients;
 import io.quorate.api.client.rpc.SimulatedThreads;
 import io.quorate.api.proto.LeaseGrantResponse;
@@ -126,7 +127,7 @@ final class LockSimulationTest {
             List<KeyValue> keys = List.copyOf(store.keys());
             if (keys.isEmpty()) return;
             ByteString key = keys.get(random.nextInt(keys.size())).getKey();
-            store.apply(TxnRequest.newBuilder().addSuccess(Txn.deletion(key)).build(), kv -> {});
+            store.apply(TxnRequest.newBuilder().addSuccess(Ops.deletion(key)).build(), kv -> {});
         }
 
         private void onDeletion(KeyValue kv) {

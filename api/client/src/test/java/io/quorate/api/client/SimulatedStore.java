@@ -2,6 +2,7 @@ package io.quorate.api.client;
 
 import com.google.protobuf.ByteString;
 
+import io.quorate.api.client.call.Ops;
 import io.quorate.api.proto.Compare;
 import io.quorate.api.proto.PutRequest;
 import io.quorate.api.proto.RangeRequest;
@@ -133,6 +134,6 @@ final class SimulatedStore {
 
     private static Collection<KeyValue> select(
             ByteString key, ByteString end, NavigableMap<ByteString, KeyValue> keys) {
-        return keys.subMap(key, end.isEmpty() ? Keys.after(key) : end).values();
+        return keys.subMap(key, end.isEmpty() ? Ops.keyAfter(key) : end).values();
     }
 }

@@ -118,6 +118,7 @@ public final class RpcClient implements AutoCloseable {
     private final @Nullable Login login;
     private volatile List<String> endpoints = List.of();
     private volatile boolean hasUnixEndpoint;
+    private volatile boolean closing;
     private volatile Consumer<List<ConnectionException>> failureListener = failures -> {};
 
     /**
@@ -529,6 +530,16 @@ public final class RpcClient implements AutoCloseable {
     /** Returns whether this client is closed, or its member in this process has stopped. */
     public boolean isClosed() {
         return ordinary.connections().isClosed();
+    }
+
+    /** Announces {@link #close}. Calls still work, so that keys can be deleted first. */
+    public void beginClose() {
+        closing = true;
+    }
+
+    /** Returns whether this client {@linkplain #isClosed is closed}, or is about to be. */
+    public boolean isClosing() {
+        return closing || isClosed();
     }
 
     /** Cancels all RPCs with CANCELLED and closes the connections. Idempotent. */

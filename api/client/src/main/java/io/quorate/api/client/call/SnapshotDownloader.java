@@ -1,5 +1,6 @@
-package io.quorate.api.client;
+package io.quorate.api.client.call;
 
+import io.quorate.api.client.ResponseStream;
 import io.quorate.api.proto.SnapshotResponse;
 
 import java.io.IOException;
@@ -10,7 +11,7 @@ import java.security.NoSuchAlgorithmException;
 import java.util.Optional;
 
 /** Writes a snapshot stream to a channel and verifies its trailing SHA-256 checksum. */
-final class SnapshotDownloader {
+public final class SnapshotDownloader {
     private static final int CHECKSUM_BYTES = 32;
 
     private SnapshotDownloader() {}
@@ -21,7 +22,7 @@ final class SnapshotDownloader {
      * @return the number of bytes written
      * @throws IOException if the checksum is missing or does not match
      */
-    static long copy(ResponseStream<SnapshotResponse> chunks, WritableByteChannel out)
+    public static long copy(ResponseStream<SnapshotResponse> chunks, WritableByteChannel out)
             throws IOException {
         MessageDigest digest = sha256();
         byte[] tail = new byte[0];

@@ -1,7 +1,9 @@
-package io.quorate.api.client;
+package io.quorate.api.client.call;
 
 import com.google.protobuf.ByteString;
 
+import io.quorate.api.client.HistoryChangedException;
+import io.quorate.api.client.Keys;
 import io.quorate.api.client.rpc.RetryPolicy;
 import io.quorate.api.client.rpc.RpcClient;
 import io.quorate.api.proto.KVGrpc;
@@ -11,7 +13,7 @@ import io.quorate.api.proto.ResponseHeader;
 import java.util.concurrent.CompletableFuture;
 
 /** What a watch or a session has seen of one cluster's history. Thread-safe. */
-final class History {
+public final class History {
     // Both are 0 before the first response.
     private long clusterId;
     private long highestRevision;
@@ -21,7 +23,7 @@ final class History {
      *
      * @throws HistoryChangedException if it comes from another cluster
      */
-    synchronized void observe(ResponseHeader header) {
+    public synchronized void observe(ResponseHeader header) {
         if (header.getClusterId() == 0) return;
         if (clusterId != 0 && header.getClusterId() != clusterId) {
             throw new HistoryChangedException(
@@ -39,7 +41,7 @@ final class History {
      * @param key a key that the client may read
      * @return a future that fails with {@link HistoryChangedException}, or with the read's failure
      */
-    CompletableFuture<Void> verify(ResponseHeader header, RpcClient rpc, ByteString key) {
+    public CompletableFuture<Void> verify(ResponseHeader header, RpcClient rpc, ByteString key) {
         try {
             observe(header);
         } catch (HistoryChangedException e) {
@@ -60,7 +62,7 @@ final class History {
                 });
     }
 
-    synchronized long highestRevision() {
+    public synchronized long highestRevision() {
         return highestRevision;
     }
 }

@@ -1,4 +1,4 @@
-package io.quorate.api.client;
+package io.quorate.api.client.call;
 
 import io.grpc.Channel;
 import io.grpc.Deadline;
@@ -19,8 +19,8 @@ import java.util.concurrent.TimeUnit;
  * Opens the successive streams of one streaming RPC, with backoff between them. One thread at a
  * time uses it, and any thread may {@link #close} it.
  */
-final class StreamOpener<ReqT, RespT> implements AutoCloseable {
-    static final Status CLOSED = Status.CANCELLED.withDescription("closed by the caller");
+public final class StreamOpener<ReqT, RespT> implements AutoCloseable {
+    public static final Status CLOSED = Status.CANCELLED.withDescription("closed by the caller");
 
     private final RpcClient rpc;
     private final MethodDescriptor<ReqT, RespT> method;
@@ -36,7 +36,7 @@ final class StreamOpener<ReqT, RespT> implements AutoCloseable {
 
     private volatile boolean closed;
 
-    StreamOpener(
+    public StreamOpener(
             RpcClient rpc,
             MethodDescriptor<ReqT, RespT> method,
             boolean needsLeader,
@@ -49,17 +49,17 @@ final class StreamOpener<ReqT, RespT> implements AutoCloseable {
     }
 
     /** Closes the previous stream, and makes one attempt to open the next. */
-    BidiStream<ReqT, RespT> open() {
+    public RpcStream<ReqT, RespT> open() {
         canceller.run();
         Channel connection = await(rpc.connect(deadline));
         Metadata headers = await(rpc.headers(connection, needsLeader, deadline));
-        var stream = new BidiStream<>(rpc, connection, headers, method, deadline);
+        var stream = new RpcStream<>(rpc, connection, headers, method, deadline);
         onClose(stream::close);
         return stream;
     }
 
     /** Waits before the next attempt, or throws the failure if the policy allows none. */
-    void backOff(StatusRuntimeException failure, RetryPolicy policy) {
+    public void backOff(StatusRuntimeException failure, RetryPolicy policy) {
         canceller.run();
         if (retryDeadline == null) {
             retryDeadline =
@@ -91,7 +91,7 @@ final class StreamOpener<ReqT, RespT> implements AutoCloseable {
         if (closed) action.run();
     }
 
-    boolean isClosed() {
+    public boolean isClosed() {
         return closed;
     }
 

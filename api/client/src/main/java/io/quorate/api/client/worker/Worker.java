@@ -1,10 +1,13 @@
-package io.quorate.api.client;
+package io.quorate.api.client.worker;
 
 import io.grpc.Deadline;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.quorate.api.client.RequestFailedException;
+import io.quorate.api.client.call.Failures;
+import io.quorate.api.client.call.Futures;
 import io.quorate.api.client.rpc.Backoff;
-import io.quorate.api.client.rpc.RetryPolicy;
+import io.quorate.api.client.rpc.RpcClient;
 import io.quorate.api.client.rpc.Statuses;
 
 import org.jspecify.annotations.Nullable;
@@ -18,9 +21,9 @@ import java.util.concurrent.CompletableFuture;
  * is closed. No failure ends it, because even a missing permission can be granted later. It has no
  * thread of its own. Thread-safe.
  */
-final class Worker {
+public final class Worker {
     /** One attempt to make a recipe work, which lasts for as long as it does. */
-    interface Round {
+    public interface Round {
         /**
          * Starts the round, and returns a future for its end. Must not block.
          *
@@ -39,7 +42,8 @@ final class Worker {
     /** The delay after a failure that will probably need an operator. */
     private static final Duration LASTING_FAILURE_DELAY = Duration.ofSeconds(5);
 
-    private final Client client;
+    private final RpcClient rpc;
+    private final Runnable onClusterAnswered;
     private final String description;
     private final Round round;
 
@@ -62,23 +66,12 @@ final class Worker {
     private final Backoff backoff;
     private String lastMessage = "";
 
-    /** Creates a worker that has not started. */
-    Worker(Client client, String description, Round round) {
-        this.client = client;
+    public Worker(RpcClient rpc, Runnable onClusterAnswered, String description, Round round) {
+        this.rpc = rpc;
+        this.onClusterAnswered = onClusterAnswered;
         this.description = description;
         this.round = round;
-        this.backoff = client.rpc().newBackoff();
-    }
-
-    /** Returns whether a failure is a normal part of an outage, a compaction or a restore. */
-    static boolean isTransient(Client client, StatusRuntimeException failure) {
-        return !client.isClosed()
-                && !client.rpc().isMisconfigured(failure.getStatus())
-                && (failure instanceof LeaseNotFoundException
-                        || failure instanceof CompactedException
-                        || failure instanceof HistoryChangedException
-                        || failure.getStatus().getCode() == Status.Code.DEADLINE_EXCEEDED
-                        || client.rpc().isRetryable(failure.getStatus(), RetryPolicy.PERSISTENT));
+        this.backoff = rpc.newBackoff();
     }
 
     /** Starts the first round, and returns a future for the end of the worker. */
@@ -97,7 +90,7 @@ final class Worker {
         CompletableFuture<Void> start = started;
         if (!Futures.awaitDone(start, deadline) && start.complete(null)) return false;
         // Another thread may close a recipe while its client resumes.
-        if (!stopped || client.isClosed()) Futures.resultOf(start);
+        if (!stopped || rpc.isClosing()) Futures.resultOf(start);
         return true;
     }
 
@@ -116,12 +109,12 @@ final class Worker {
     }
 
     /** Names the application's thread for which the current round waits. */
-    void setTaskThread(Thread thread) {
+    public void setTaskThread(Thread thread) {
         taskThread = thread;
     }
 
     /** Returns a future for the end of a round, which that thread must not wait for. */
-    CompletableFuture<?> unlessCalledByTask(CompletableFuture<?> roundEnded) {
+    public CompletableFuture<?> unlessCalledByTask(CompletableFuture<?> roundEnded) {
         return Thread.currentThread().equals(taskThread)
                 ? CompletableFuture.completedFuture(null)
                 : roundEnded;
@@ -138,14 +131,14 @@ final class Worker {
     }
 
     /** Called by the round once the recipe works. */
-    void markWorking() {
+    public void markWorking() {
         lastingFailure = null;
-        client.workers().onClusterAnswered();
+        onClusterAnswered.run();
         started.complete(null);
     }
 
     /** Returns why the recipe is not working and may never work again, if that is so. */
-    Optional<StatusRuntimeException> lastingFailure() {
+    public Optional<StatusRuntimeException> lastingFailure() {
         if (!mustEnd()) return Optional.ofNullable(lastingFailure);
         return Optional.of(
                 new RequestFailedException(
@@ -154,7 +147,7 @@ final class Worker {
     }
 
     private boolean mustEnd() {
-        return stopped || client.isClosed();
+        return stopped || rpc.isClosing();
     }
 
     private CompletableFuture<Void> newSignal() {
@@ -176,7 +169,7 @@ final class Worker {
             current.idle.complete(null);
             var unused =
                     CompletableFuture.anyOf(stop, current.resumed)
-                            .thenRunAsync(this::startRound, client.rpc().tasks(false));
+                            .thenRunAsync(this::startRound, rpc.tasks(false));
             return;
         }
         var unused =
@@ -184,7 +177,7 @@ final class Worker {
                         .thenCompose(round::start)
                         .whenCompleteAsync(
                                 (result, failure) -> pause(stop.isDone() ? null : failure),
-                                client.rpc().tasks(false));
+                                rpc.tasks(false));
     }
 
     private void pause(@Nullable Throwable failure) {
@@ -195,26 +188,26 @@ final class Worker {
                         : LASTING_FAILURE_DELAY.toNanos();
         CompletableFuture<Void> pause = newSignal();
         if (suspension != null) pause.complete(null);
-        var unusedTimer = client.rpc().schedule(() -> pause.complete(null), delayNanos);
-        var unused = pause.thenRunAsync(this::startRound, client.rpc().tasks(false));
+        var unusedTimer = rpc.schedule(() -> pause.complete(null), delayNanos);
+        var unused = pause.thenRunAsync(this::startRound, rpc.tasks(false));
     }
 
     private void report(StatusRuntimeException failure) {
         // An application must start during an alarm, because it may be what repairs the cluster.
         boolean isAlarm = Statuses.isAlarm(failure.getStatus());
-        lastingFailure = isAlarm || isTransient(client, failure) ? null : failure;
-        if (isAlarm || lastingFailure != null) client.workers().onClusterAnswered();
+        lastingFailure = isAlarm || Failures.isTransient(rpc, failure) ? null : failure;
+        if (isAlarm || lastingFailure != null) onClusterAnswered.run();
         if (isAlarm) started.complete(null);
         boolean isThrown = lastingFailure != null && started.completeExceptionally(failure);
         String message = description + " has failed, and will start again: " + failure.getMessage();
         if (!message.equals(lastMessage) && !isThrown) {
-            client.rpc().log(System.Logger.Level.WARNING, message);
+            rpc.log(System.Logger.Level.WARNING, message);
         }
         lastMessage = isThrown ? "" : message;
     }
 
     /** Starts to end the worker, and returns a future for its end. Idempotent. */
-    CompletableFuture<Void> stop() {
+    public CompletableFuture<Void> stop() {
         stopped = true;
         signal.complete(null);
         return ended;

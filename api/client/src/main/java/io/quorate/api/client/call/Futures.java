@@ -1,7 +1,9 @@
-package io.quorate.api.client;
+package io.quorate.api.client.call;
 
 import io.grpc.Deadline;
 import io.grpc.Status;
+import io.quorate.api.client.OutcomeUnknownException;
+import io.quorate.api.client.RequestFailedException;
 import io.quorate.api.client.rpc.RpcClient;
 import io.quorate.api.client.rpc.Statuses;
 
@@ -17,7 +19,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /** Waits for the futures of the client. */
-final class Futures {
+public final class Futures {
     private Futures() {}
 
     /**
@@ -26,7 +28,7 @@ final class Futures {
      * @param deadline null for none
      * @throws RequestFailedException CANCELLED after an interrupt
      */
-    static boolean awaitDone(CompletableFuture<?> future, @Nullable Deadline deadline) {
+    public static boolean awaitDone(CompletableFuture<?> future, @Nullable Deadline deadline) {
         try {
             if (deadline == null) future.get();
             else future.get(deadline.timeRemaining(TimeUnit.NANOSECONDS), TimeUnit.NANOSECONDS);
@@ -39,7 +41,7 @@ final class Futures {
     }
 
     /** Returns the result of a completed future, or throws its failure with a public type. */
-    static <T> T resultOf(CompletableFuture<T> done) {
+    public static <T> T resultOf(CompletableFuture<T> done) {
         try {
             return done.join();
         } catch (CompletionException e) {
@@ -48,13 +50,13 @@ final class Futures {
     }
 
     /** Waits for a future, without cancelling it, and returns its result like {@link #resultOf}. */
-    static <T> T await(CompletableFuture<T> future) {
+    public static <T> T await(CompletableFuture<T> future) {
         awaitDone(future, null);
         return resultOf(future);
     }
 
     /** Returns a future that completes normally with another one, or after a timeout. */
-    static CompletableFuture<Void> atMost(
+    public static CompletableFuture<Void> atMost(
             CompletableFuture<?> future, Duration timeout, RpcClient rpc) {
         var done = new CompletableFuture<Void>();
         Future<?> timer =
@@ -68,12 +70,12 @@ final class Futures {
         return done;
     }
 
-    static Deadline deadlineAfter(Duration timeout) {
+    public static Deadline deadlineAfter(Duration timeout) {
         return Deadline.after(TimeUnit.NANOSECONDS.convert(timeout), TimeUnit.NANOSECONDS);
     }
 
     /** Waits until a future is done or the timeout has passed. Keeps the interrupt status. */
-    static void awaitUninterruptibly(CompletableFuture<?> future, Duration timeout) {
+    public static void awaitUninterruptibly(CompletableFuture<?> future, Duration timeout) {
         long deadlineNanos = System.nanoTime() + TimeUnit.NANOSECONDS.convert(timeout);
         boolean interrupted = Thread.interrupted();
         while (!future.isDone() && deadlineNanos - System.nanoTime() > 0) {
@@ -93,7 +95,7 @@ final class Futures {
      *
      * @throws OutcomeUnknownException if the call has not succeeded in time. It then continues
      */
-    static <T> T awaitRelease(CompletableFuture<T> release, RpcClient rpc) {
+    public static <T> T awaitRelease(CompletableFuture<T> release, RpcClient rpc) {
         awaitUninterruptibly(release, rpc.giveUpTimeout());
         if (!release.isDone()) {
             throw new OutcomeUnknownException(

@@ -1,7 +1,8 @@
-package io.quorate.api.client;
+package io.quorate.api.client.call;
 
 import io.grpc.MethodDescriptor;
 import io.grpc.StatusRuntimeException;
+import io.quorate.api.client.ResponseStream;
 import io.quorate.api.client.rpc.Methods;
 import io.quorate.api.client.rpc.RetryPolicy;
 import io.quorate.api.client.rpc.RpcClient;
@@ -10,15 +11,15 @@ import java.time.Duration;
 import java.util.Optional;
 
 /** An RPC with one request and a stream of responses. It is retried until the first response. */
-final class RetryingResponseStream<ReqT, RespT> implements ResponseStream<RespT> {
+public final class RetryingResponseStream<ReqT, RespT> implements ResponseStream<RespT> {
     private final StreamOpener<ReqT, RespT> opener;
     private final ReqT request;
     private final RetryPolicy policy;
-    private BidiStream<ReqT, RespT> stream;
+    private RpcStream<ReqT, RespT> stream;
     private boolean hasResponded;
 
     /** Starts the RPC, and blocks until its request is sent. */
-    RetryingResponseStream(
+    public RetryingResponseStream(
             RpcClient rpc, MethodDescriptor<ReqT, RespT> method, ReqT request, Duration timeout) {
         this.opener =
                 new StreamOpener<>(
@@ -31,10 +32,10 @@ final class RetryingResponseStream<ReqT, RespT> implements ResponseStream<RespT>
         this.stream = send();
     }
 
-    private BidiStream<ReqT, RespT> send() {
+    private RpcStream<ReqT, RespT> send() {
         while (true) {
             try {
-                BidiStream<ReqT, RespT> opened = opener.open();
+                RpcStream<ReqT, RespT> opened = opener.open();
                 opened.send(request);
                 opened.halfClose();
                 return opened;

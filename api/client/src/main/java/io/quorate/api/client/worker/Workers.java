@@ -1,6 +1,8 @@
-package io.quorate.api.client;
+package io.quorate.api.client.worker;
 
 import io.grpc.Deadline;
+import io.quorate.api.client.call.Futures;
+import io.quorate.api.client.rpc.RpcClient;
 
 import org.jspecify.annotations.Nullable;
 
@@ -11,8 +13,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 
 /** The {@link Worker}s of a client: their start, their suspension and their end. Thread-safe. */
-final class Workers {
-    private final Duration startTimeout;
+public final class Workers {
+    private final RpcClient rpc;
     private final Set<Worker> running = ConcurrentHashMap.newKeySet();
 
     /** Those that make this process visible to others. */
@@ -24,15 +26,20 @@ final class Workers {
     /** Guarded by this. */
     private boolean isSuspended;
 
-    Workers(Duration startTimeout) {
-        this.startTimeout = startTimeout;
+    public Workers(RpcClient rpc) {
+        this.rpc = rpc;
+    }
+
+    /** Returns a worker that has not started. */
+    public Worker newWorker(String description, Worker.Round round) {
+        return new Worker(rpc, () -> stalled = null, description, round);
     }
 
     /**
      * Starts a worker, and waits until it works, unless it is suspended. After a refusal or an
      * interrupt, it stops the worker and throws.
      */
-    void start(Worker worker, boolean isSuspendable) {
+    public void start(Worker worker, boolean isSuspendable) {
         boolean waits;
         synchronized (this) {
             running.add(worker);
@@ -60,25 +67,22 @@ final class Workers {
     private void awaitStart(List<Worker> starting) {
         Worker earlier = stalled;
         boolean isOutage = earlier != null && running.contains(earlier);
-        Deadline deadline = Futures.deadlineAfter(isOutage ? Duration.ZERO : startTimeout);
+        Deadline deadline =
+                Futures.deadlineAfter(isOutage ? Duration.ZERO : rpc.config().connectTimeout());
         for (Worker worker : starting) {
             if (!worker.awaitStart(deadline)) stalled = worker;
         }
     }
 
-    void onClusterAnswered() {
-        stalled = null;
-    }
-
     /** Returns a future that completes once no suspendable worker has a round. */
-    synchronized CompletableFuture<Void> suspend() {
+    public synchronized CompletableFuture<Void> suspend() {
         isSuspended = true;
         return CompletableFuture.allOf(
                 suspendable.stream().map(Worker::suspend).toArray(CompletableFuture<?>[]::new));
     }
 
     /** Waits and throws like {@link #start}, but stops no worker. */
-    void resume() {
+    public void resume() {
         List<Worker> resumed;
         synchronized (this) {
             resumed = isSuspended ? List.copyOf(suspendable) : List.of();
@@ -89,7 +93,7 @@ final class Workers {
     }
 
     /** Returns a future for the end of all workers. */
-    CompletableFuture<Void> stop() {
+    public CompletableFuture<Void> stop() {
         return CompletableFuture.allOf(
                 running.stream().map(Worker::stop).toArray(CompletableFuture<?>[]::new));
     }

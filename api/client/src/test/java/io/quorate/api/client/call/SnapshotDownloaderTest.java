@@ -1,4 +1,4 @@
-package io.quorate.api.client;
+package io.quorate.api.client.call;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -10,6 +10,8 @@ import com.google.protobuf.ByteString;
 
 import io.grpc.Server;
 import io.grpc.stub.StreamObserver;
+import io.quorate.api.client.Client;
+import io.quorate.api.client.FakeCluster;
 import io.quorate.api.client.connection.ClientConfig;
 import io.quorate.api.proto.MaintenanceGrpc;
 import io.quorate.api.proto.SnapshotRequest;
