@@ -4,6 +4,8 @@ import static java.util.Objects.requireNonNull;
 
 import com.google.protobuf.ByteString;
 
+import io.quorate.api.client.cache.CachedKey;
+import io.quorate.api.client.cache.ChangeQueue;
 import io.quorate.api.client.rpc.RpcClient;
 import io.quorate.api.common.LogLimiter;
 import io.quorate.api.proto.mvcc.KeyValue;

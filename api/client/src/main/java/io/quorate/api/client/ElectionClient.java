@@ -65,7 +65,7 @@ public final class ElectionClient {
      * leader.
      */
     public ResponseStream<LeaderResponse> observe(ByteString name) {
-        return new LeaderStream(client, name);
+        return new LeaderStream(client.rpc(), name);
     }
 
     /**

@@ -12,9 +12,10 @@ public final class LeaderObserver implements AutoCloseable {
     private final String name;
     private final PrefixCache candidates;
 
-    LeaderObserver(Client client, String name, Consumer<Optional<Election.Leader>> listener) {
-        this.name = LockAttempt.checkName(name);
-        this.candidates = client.cache(name + "/");
+    LeaderObserver(
+            String name, PrefixCache candidates, Consumer<Optional<Election.Leader>> listener) {
+        this.name = name;
+        this.candidates = candidates;
         var reported = new AtomicReference<>(Optional.<Election.Leader>empty());
         candidates.addListener(change -> {
             Optional<Election.Leader> leader = leader();

@@ -4,6 +4,8 @@ import com.google.protobuf.ByteString;
 
 import io.quorate.api.client.call.StreamOpener;
 import io.quorate.api.client.rpc.RetryPolicy;
+import io.quorate.api.client.rpc.RpcClient;
+import io.quorate.api.client.watch.WatchMessages;
 import io.quorate.api.proto.ResponseHeader;
 import io.quorate.api.proto.WatchResponse;
 import io.quorate.api.proto.election.LeaderResponse;
@@ -25,7 +27,7 @@ import java.util.SequencedMap;
  * resumed, and etcd ends it without an error when its auth token expires.
  */
 final class LeaderStream implements ResponseStream<LeaderResponse> {
-    private final Client client;
+    private final RpcClient rpc;
     private final ByteString prefix;
 
     /** Oldest first. */
@@ -38,22 +40,22 @@ final class LeaderStream implements ResponseStream<LeaderResponse> {
     private volatile Watch watch;
     private volatile boolean closed;
 
-    LeaderStream(Client client, ByteString name) {
-        this.client = client;
+    LeaderStream(RpcClient rpc, ByteString name) {
+        this.rpc = rpc;
         this.prefix = name.concat(Keys.of("/"));
         this.watch = load();
     }
 
     private Watch load() {
-        var scan = new Scan(client.rpc(), prefix);
+        var scan = new Scan(rpc, prefix);
         candidates.clear();
         scan.stream()
                 .sorted(Comparator.comparingLong(KeyValue::getCreateRevision))
                 .forEach(kv -> candidates.put(kv.getKey(), kv));
         reportLeader(scan.header());
         return new Watch(
-                client,
-                Watch.prefixRequest(prefix, scan.revision() + 1),
+                rpc,
+                WatchMessages.prefixRequest(prefix, scan.revision() + 1),
                 RetryPolicy.PERSISTENT,
                 scan.history());
     }

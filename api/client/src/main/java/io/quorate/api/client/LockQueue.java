@@ -12,6 +12,9 @@ import io.quorate.api.client.call.History;
 import io.quorate.api.client.call.Ops;
 import io.quorate.api.client.rpc.RetryPolicy;
 import io.quorate.api.client.rpc.RetryingUnaryCall;
+import io.quorate.api.client.watch.KeyMonitor;
+import io.quorate.api.client.watch.SharedWatchStream;
+import io.quorate.api.client.watch.WatchMessages;
 import io.quorate.api.proto.Compare;
 import io.quorate.api.proto.KVGrpc;
 import io.quorate.api.proto.ResponseHeader;
@@ -704,7 +707,7 @@ final class LockQueue {
             var history = new History();
             history.observe(read);
             WatchCreateRequest deletions =
-                    Watch.prefixRequest(prefix, read.getRevision() + 1).toBuilder()
+                    WatchMessages.prefixRequest(prefix, read.getRevision() + 1).toBuilder()
                             .addFilters(WatchCreateRequest.FilterType.NOPUT)
                             .build();
             subscription = table.watches().newSubscription(deletions, history, this);

@@ -7,6 +7,8 @@ import io.grpc.Status;
 import io.quorate.api.client.call.Futures;
 import io.quorate.api.client.rpc.RpcClient;
 import io.quorate.api.client.rpc.Statuses;
+import io.quorate.api.client.watch.KeyMonitor;
+import io.quorate.api.client.watch.SharedWatchStream;
 import io.quorate.api.proto.ResponseHeader;
 import io.quorate.api.proto.mvcc.KeyValue;
 

@@ -7,9 +7,16 @@ import com.google.protobuf.ByteString;
 import io.grpc.Deadline;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.quorate.api.client.cache.CachedKey;
+import io.quorate.api.client.cache.ChangeQueue;
+import io.quorate.api.client.cache.KeyTree;
 import io.quorate.api.client.call.Callbacks;
 import io.quorate.api.client.call.Futures;
+import io.quorate.api.client.rpc.RpcClient;
+import io.quorate.api.client.watch.SharedWatchStream;
+import io.quorate.api.client.watch.WatchMessages;
 import io.quorate.api.client.worker.Worker;
+import io.quorate.api.client.worker.Workers;
 import io.quorate.api.proto.ResponseHeader;
 import io.quorate.api.proto.mvcc.Event;
 import io.quorate.api.proto.mvcc.KeyValue;
@@ -97,7 +104,10 @@ public final class PrefixCache implements AutoCloseable {
 
     static final long DEFAULT_MAX_BYTES = 64 << 20;
 
-    private final Client client;
+    private final RpcClient rpc;
+    private final SharedWatchStream watches;
+    private final Workers workers;
+    private final Callbacks callbacks;
     private final String prefix;
     private final long maxBytes;
     private final Worker worker;
@@ -115,14 +125,22 @@ public final class PrefixCache implements AutoCloseable {
     private volatile SharedWatchStream.@Nullable Subscription watch;
     private volatile boolean isClosed;
 
-    PrefixCache(Client client, String prefix, long maxBytes) {
+    PrefixCache(
+            RpcClient rpc,
+            SharedWatchStream watches,
+            Workers workers,
+            Callbacks callbacks,
+            String prefix,
+            long maxBytes) {
         if (maxBytes <= 0) throw new IllegalArgumentException("maxBytes must be positive");
-        this.client = client;
+        this.rpc = rpc;
+        this.watches = watches;
+        this.workers = workers;
+        this.callbacks = callbacks;
         this.prefix = requireNonNull(prefix, "prefix");
         this.maxBytes = maxBytes;
-        this.worker =
-                client.workers().newWorker("the cache of \"" + prefix + "\"", this::loadAndFollow);
-        client.workers().start(worker, false);
+        this.worker = workers.newWorker("the cache of \"" + prefix + "\"", this::loadAndFollow);
+        workers.start(worker, false);
     }
 
     /** Returns whether the keys have been loaded at least once. Does not block. */
@@ -154,7 +172,7 @@ public final class PrefixCache implements AutoCloseable {
      *     may
      */
     public Snapshot snapshot() {
-        return awaitRevision(1, client.rpc().giveUpTimeout());
+        return awaitRevision(1, rpc.giveUpTimeout());
     }
 
     /**
@@ -173,10 +191,10 @@ public final class PrefixCache implements AutoCloseable {
             Snapshot current = state;
             if (current.revision >= Math.max(1, minRevision)) return current;
             if (deadline.isExpired()) {
-                throw new RequestFailedException(client.rpc().timeoutStatus());
+                throw new RequestFailedException(rpc.timeoutStatus());
             }
             // Without events under the prefix, only a progress notification advances the revision.
-            if (current.revision > 0) client.cacheWatches().requestProgress();
+            if (current.revision > 0) watches.requestProgress();
             Deadline retry =
                     Futures.deadlineAfter(SharedWatchStream.PROGRESS_RETRY).minimum(deadline);
             Futures.awaitDone(change, retry);
@@ -218,7 +236,7 @@ public final class PrefixCache implements AutoCloseable {
     }
 
     private synchronized void addBatchListener(Consumer<ChangeQueue.Batch> listener) {
-        var queue = new ChangeQueue(client, listener, maxBytes);
+        var queue = new ChangeQueue(callbacks, listener, maxBytes);
         listeners.add(queue);
         if (isLoaded()) {
             queue.add(
@@ -231,14 +249,14 @@ public final class PrefixCache implements AutoCloseable {
     }
 
     private CompletableFuture<Void> loadAndFollow(CompletableFuture<Void> stop) {
-        return CompletableFuture.supplyAsync(() -> load(stop), client.loaders())
+        return CompletableFuture.supplyAsync(() -> load(stop), workers.loaders())
                 .thenCompose(scan -> follow(scan, stop));
     }
 
     /** Reads the keys, and applies their differences from the cached ones as events. */
     private Scan load(CompletableFuture<Void> stop) {
         if (stop.isDone()) throw new CancellationException();
-        Scan scan = client.kv().scan(prefix);
+        Scan scan = new Scan(rpc, Keys.of(prefix));
         Map<ByteString, KeyValue> loaded = new LinkedHashMap<>();
         long loadedBytes = 0;
         for (KeyValue kv : scan) {
@@ -268,28 +286,25 @@ public final class PrefixCache implements AutoCloseable {
         var ended = new CompletableFuture<Void>();
         var unusedStop = stop.thenRun(() -> ended.complete(null));
         SharedWatchStream.Subscription started =
-                client.cacheWatches()
-                        .newSubscription(
-                                Watch.prefixRequest(Keys.of(prefix), scan.revision() + 1),
-                                scan.history(),
-                                new SharedWatchStream.Listener() {
-                                    @Override
-                                    public void onConnected() {
-                                        worker.markWorking();
-                                    }
+                watches.newSubscription(
+                        WatchMessages.prefixRequest(Keys.of(prefix), scan.revision() + 1),
+                        scan.history(),
+                        new SharedWatchStream.Listener() {
+                            @Override
+                            public void onConnected() {
+                                worker.markWorking();
+                            }
 
-                                    @Override
-                                    public void onEvents(
-                                            List<Event> events,
-                                            long revision,
-                                            ResponseHeader header) {
-                                        apply(
-                                                events,
-                                                event -> event.getKv().getModRevision(),
-                                                revision,
-                                                ended);
-                                    }
-                                });
+                            @Override
+                            public void onEvents(
+                                    List<Event> events, long revision, ResponseHeader header) {
+                                apply(
+                                        events,
+                                        event -> event.getKv().getModRevision(),
+                                        revision,
+                                        ended);
+                            }
+                        });
         watch = started;
         var unused =
                 started.start()

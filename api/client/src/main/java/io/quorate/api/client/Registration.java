@@ -7,6 +7,7 @@ import io.quorate.api.client.call.Futures;
 import io.quorate.api.client.call.Ops;
 import io.quorate.api.client.rpc.RetryPolicy;
 import io.quorate.api.client.rpc.RetryingUnaryCall;
+import io.quorate.api.client.watch.KeyMonitor;
 import io.quorate.api.client.worker.Worker;
 import io.quorate.api.proto.KVGrpc;
 import io.quorate.api.proto.PutRequest;
@@ -63,7 +64,7 @@ public final class Registration implements AutoCloseable {
                             if (stop.isDone()) throw new CancellationException();
                             return Session.open(client, ttl, description, false);
                         },
-                        client.loaders());
+                        client.workers().loaders());
         CompletableFuture<Session> wanted = opened.copy();
         // Without a quorum, the session can take any time.
         var unused =

@@ -3,8 +3,6 @@ package io.quorate.api.client;
 import static io.quorate.api.client.rpc.ClientPolicy.Rule.GUARDS_WATCHES;
 import static io.quorate.api.client.rpc.ClientPolicy.Rule.LEAVES_BAD_MEMBERS;
 
-import com.google.protobuf.ByteString;
-
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.quorate.api.client.call.Futures;
@@ -13,16 +11,13 @@ import io.quorate.api.client.call.RpcStream;
 import io.quorate.api.client.call.StreamOpener;
 import io.quorate.api.client.rpc.RetryPolicy;
 import io.quorate.api.client.rpc.RpcClient;
-import io.quorate.api.client.rpc.Statuses;
+import io.quorate.api.client.watch.WatchMessages;
 import io.quorate.api.proto.ResponseHeader;
 import io.quorate.api.proto.WatchCreateRequest;
 import io.quorate.api.proto.WatchGrpc;
-import io.quorate.api.proto.WatchProgressRequest;
 import io.quorate.api.proto.WatchRequest;
 import io.quorate.api.proto.WatchResponse;
 
-import java.time.Duration;
-import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 
@@ -43,23 +38,7 @@ public final class Watch implements AutoCloseable {
     /** The watch ID of the response to {@link #requestProgress}. */
     private static final long ALL_WATCHES = -1;
 
-    /** Keeps the revision of an idle watch ahead of compactions, so that it can still resume. */
-    static final Duration PROGRESS_PERIOD = Duration.ofSeconds(5);
-
-    static final WatchRequest PROGRESS_REQUEST =
-            WatchRequest.newBuilder()
-                    .setProgressRequest(WatchProgressRequest.getDefaultInstance())
-                    .build();
-
-    /** A server wraps these errors in the cancel reason of a response. */
-    private static final List<String> RETRYABLE_REASONS =
-            List.of(
-                    Statuses.INVALID_AUTH_TOKEN,
-                    Statuses.USER_NAME_EMPTY,
-                    Statuses.AUTH_REVISION_OLD,
-                    Statuses.TOO_MANY_REQUESTS);
-
-    private final Client client;
+    private final RpcClient rpc;
     private final WatchCreateRequest request;
     private final AtomicBoolean progressRequested = new AtomicBoolean();
     private final History history;
@@ -77,16 +56,16 @@ public final class Watch implements AutoCloseable {
      *
      * @param policy applies until then; afterwards, the watch is always persistent
      */
-    Watch(Client client, WatchCreateRequest request, RetryPolicy policy) {
-        this(client, request, policy, new History());
+    Watch(RpcClient rpc, WatchCreateRequest request, RetryPolicy policy) {
+        this(rpc, request, policy, new History());
     }
 
     /** Opens a watch that continues an earlier read. */
-    Watch(Client client, WatchCreateRequest request, RetryPolicy policy, History history) {
+    Watch(RpcClient rpc, WatchCreateRequest request, RetryPolicy policy, History history) {
         this.history = history;
-        this.client = client;
+        this.rpc = rpc;
         this.request = request.toBuilder().clearWatchId().build();
-        this.opener = new StreamOpener<>(client.rpc(), WatchGrpc.getWatchMethod(), true, null);
+        this.opener = new StreamOpener<>(rpc, WatchGrpc.getWatchMethod(), true, null);
         this.nextRevision = request.getStartRevision();
         this.stream = create(policy);
     }
@@ -120,21 +99,12 @@ public final class Watch implements AutoCloseable {
      */
     public void requestProgress() {
         progressRequested.set(true);
-        stream.send(PROGRESS_REQUEST);
+        stream.send(WatchMessages.PROGRESS_REQUEST);
     }
 
     /** Returns the lowest revision that the next event can have. */
     public long nextRevision() {
         return nextRevision;
-    }
-
-    /** Returns a request for all keys with a prefix; 0 starts after the current revision. */
-    static WatchCreateRequest prefixRequest(ByteString prefix, long startRevision) {
-        return WatchCreateRequest.newBuilder()
-                .setKey(Keys.prefixStart(prefix))
-                .setRangeEnd(Keys.prefixEnd(prefix))
-                .setStartRevision(startRevision)
-                .build();
     }
 
     private WatchResponse receive() {
@@ -156,30 +126,17 @@ public final class Watch implements AutoCloseable {
                                 new RequestFailedException(
                                         Status.UNAVAILABLE.withDescription(
                                                 "the server ended the watch")));
-        if (client.rpc().follows(GUARDS_WATCHES)) history.observe(response.getHeader());
+        if (rpc.follows(GUARDS_WATCHES)) history.observe(response.getHeader());
         if (!response.getCanceled()) return response;
-        RequestFailedException failure = failureOf(response);
+        RequestFailedException failure = WatchMessages.failureOf(response);
         if (failure instanceof CompactedException) throw failure;
         if (!isRetryable(failure.getStatus())) throw new WatchCanceledException(response);
         source.reportFailure(failure.getStatus());
         throw failure;
     }
 
-    /** Returns the reason for which a response cancels or rejects its watch. */
-    static RequestFailedException failureOf(WatchResponse response) {
-        if (response.getCompactRevision() > 0) return new CompactedException(response);
-        for (String reason : RETRYABLE_REASONS) {
-            if (response.getCancelReason().endsWith(reason)) {
-                return new RequestFailedException(
-                        Status.FAILED_PRECONDITION.withDescription(reason));
-            }
-        }
-        return new WatchCanceledException(response);
-    }
-
     /** Like etcd's, Quorate's tools report an overloaded member. */
     private boolean isRetryable(Status status) {
-        RpcClient rpc = client.rpc();
         return rpc.isRetryable(
                 status,
                 rpc.follows(LEAVES_BAD_MEMBERS) ? RetryPolicy.PERSISTENT : RetryPolicy.READ);
@@ -193,12 +150,14 @@ public final class Watch implements AutoCloseable {
                 var opened = opener.open();
                 opened.send(WatchRequest.newBuilder().setCreateRequest(create).build());
                 ResponseHeader header = receive(opened).getHeader();
-                if (client.rpc().follows(GUARDS_WATCHES)) {
-                    Futures.await(history.verify(header, client.rpc(), request.getKey()));
+                if (rpc.follows(GUARDS_WATCHES)) {
+                    Futures.await(history.verify(header, rpc, request.getKey()));
                 }
                 if (nextRevision == 0) nextRevision = header.getRevision() + 1;
-                if (client.rpc().follows(GUARDS_WATCHES)) {
-                    opened.whileIdle(PROGRESS_PERIOD, () -> opened.send(PROGRESS_REQUEST));
+                if (rpc.follows(GUARDS_WATCHES)) {
+                    opened.whileIdle(
+                            WatchMessages.PROGRESS_PERIOD,
+                            () -> opened.send(WatchMessages.PROGRESS_REQUEST));
                 }
                 return opened;
             } catch (StatusRuntimeException e) {
@@ -218,8 +177,7 @@ public final class Watch implements AutoCloseable {
             boolean isWanted =
                     response.getWatchId() != ALL_WATCHES
                             ? request.getProgressNotify()
-                            : !client.rpc().follows(GUARDS_WATCHES)
-                                    || progressRequested.getAndSet(false);
+                            : !rpc.follows(GUARDS_WATCHES) || progressRequested.getAndSet(false);
             return isWanted ? Optional.of(response) : Optional.empty();
         }
         WatchResponse completeResponse = response;

@@ -11,11 +11,21 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ExecutorService;
 
 /** The {@link Worker}s of a client: their start, their suspension and their end. Thread-safe. */
 public final class Workers {
+    private static final int LOADER_THREADS = 8;
+
     private final RpcClient rpc;
     private final Set<Worker> running = ConcurrentHashMap.newKeySet();
+
+    /** Loads caches and creates the sessions of registrations. Has at most one task for each. */
+    private final ExecutorService loaders =
+            RpcClient.newThreadPool(
+                    LOADER_THREADS,
+                    Thread.ofPlatform().daemon().name("quorate-client-loader").factory());
 
     /** Those that make this process visible to others. */
     private final Set<Worker> suspendable = ConcurrentHashMap.newKeySet();
@@ -28,6 +38,11 @@ public final class Workers {
 
     public Workers(RpcClient rpc) {
         this.rpc = rpc;
+    }
+
+    /** Returns the executor for the steps of recipes that wait for the cluster. */
+    public Executor loaders() {
+        return loaders;
     }
 
     /** Returns a worker that has not started. */
@@ -96,5 +111,10 @@ public final class Workers {
     public CompletableFuture<Void> stop() {
         return CompletableFuture.allOf(
                 running.stream().map(Worker::stop).toArray(CompletableFuture<?>[]::new));
+    }
+
+    /** Lets the threads exit. Later tasks still run. */
+    public void shutDown() {
+        loaders.shutdown();
     }
 }

@@ -1,10 +1,11 @@
-package io.quorate.api.client;
+package io.quorate.api.client.cache;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 
+import io.quorate.api.client.Keys;
 import io.quorate.api.proto.mvcc.KeyValue;
 
 import org.junit.jupiter.api.Test;

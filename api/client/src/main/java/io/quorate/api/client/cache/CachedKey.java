@@ -1,22 +1,23 @@
-package io.quorate.api.client;
+package io.quorate.api.client.cache;
 
 import com.google.protobuf.ByteString;
 
+import io.quorate.api.client.DecodedCache;
 import io.quorate.api.proto.mvcc.KeyValue;
 
 import org.jspecify.annotations.Nullable;
 
 /** One state of a key in a cache. Snapshots and changes share it, so it is decoded only once. */
-final class CachedKey {
+public final class CachedKey {
     /** The heap that a key takes beside its content. */
     private static final int OVERHEAD_BYTES = 200;
 
-    final KeyValue kv;
+    public final KeyValue kv;
 
-    /** Belongs to the {@link DecodedCache}, if there is one. */
-    volatile DecodedCache.@Nullable Entry<?> decoded;
+    /** The entry of the {@link DecodedCache}, if there is one. */
+    public volatile @Nullable Object decoded;
 
-    CachedKey(KeyValue kv) {
+    public CachedKey(KeyValue kv) {
         this.kv = kv;
     }
 
@@ -24,7 +25,7 @@ final class CachedKey {
         return kv.getKey();
     }
 
-    static long sizeOf(@Nullable CachedKey key) {
+    public static long sizeOf(@Nullable CachedKey key) {
         return key == null ? 0 : key.kv.getSerializedSize() + OVERHEAD_BYTES;
     }
 }

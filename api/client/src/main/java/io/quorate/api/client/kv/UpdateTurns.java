@@ -1,6 +1,7 @@
-package io.quorate.api.client;
+package io.quorate.api.client.kv;
 
 import io.grpc.Deadline;
+import io.quorate.api.client.RequestFailedException;
 import io.quorate.api.client.call.Failures;
 import io.quorate.api.client.rpc.RpcClient;
 
@@ -16,7 +17,7 @@ import java.util.function.Supplier;
  * transactions would fail, and each failure costs a log entry. Correctness does not depend on it.
  * Thread-safe.
  */
-final class UpdateTurns {
+public final class UpdateTurns {
     /**
      * How long a turn lasts before one waiter goes ahead anyway. On Java 21, waiters that are
      * pinned to their carriers could otherwise keep the current thread from running.
@@ -36,7 +37,7 @@ final class UpdateTurns {
     private final RpcClient rpc;
     private final Map<String, Turn> turns = new ConcurrentHashMap<>();
 
-    UpdateTurns(RpcClient rpc) {
+    public UpdateTurns(RpcClient rpc) {
         this.rpc = rpc;
     }
 
@@ -46,7 +47,7 @@ final class UpdateTurns {
      * @throws RequestFailedException DEADLINE_EXCEEDED if the wait exceeds the call timeout, or if
      *     no update succeeds for as long as a call is retried; CANCELLED after an interrupt
      */
-    <T> T run(String key, Supplier<T> update) {
+    public <T> T run(String key, Supplier<T> update) {
         Turn turn =
                 turns.compute(
                         key,

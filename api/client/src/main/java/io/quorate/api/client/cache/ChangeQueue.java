@@ -1,9 +1,10 @@
-package io.quorate.api.client;
+package io.quorate.api.client.cache;
 
 import static java.util.Objects.requireNonNull;
 
 import com.google.protobuf.ByteString;
 
+import io.quorate.api.client.PrefixCache;
 import io.quorate.api.client.call.Callbacks;
 
 import org.jspecify.annotations.Nullable;
@@ -16,16 +17,16 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /** The changes that one listener of a {@link PrefixCache} has yet to receive. Thread-safe. */
-final class ChangeQueue {
+public final class ChangeQueue {
     /** The change of one key. At least one state is present. */
-    record Step(@Nullable CachedKey previous, @Nullable CachedKey current) {
+    public record Step(@Nullable CachedKey previous, @Nullable CachedKey current) {
         ByteString name() {
             return (current != null ? current : requireNonNull(previous)).name();
         }
     }
 
     /** The steps that lead from one state of the store to that at a revision. */
-    record Batch(long revision, List<Step> steps) {
+    public record Batch(long revision, List<Step> steps) {
         long bytes() {
             long bytes = 0;
             for (Step step : steps) {
@@ -35,7 +36,7 @@ final class ChangeQueue {
         }
     }
 
-    private final Client client;
+    private final Callbacks callbacks;
     private final Consumer<Batch> listener;
     private final long maxBytes;
 
@@ -45,14 +46,14 @@ final class ChangeQueue {
     private long bytesAfterMerge;
     private boolean delivering;
 
-    ChangeQueue(Client client, Consumer<Batch> listener, long maxBytes) {
-        this.client = client;
+    public ChangeQueue(Callbacks callbacks, Consumer<Batch> listener, long maxBytes) {
+        this.callbacks = callbacks;
         this.listener = listener;
         this.maxBytes = maxBytes;
     }
 
-    void add(Batch batch) {
-        if (enqueue(batch)) client.callbacks().call(this::deliver);
+    public void add(Batch batch) {
+        if (enqueue(batch)) callbacks.call(this::deliver);
     }
 
     /** Returns whether a thread must start to deliver. */
@@ -99,7 +100,7 @@ final class ChangeQueue {
         return next;
     }
 
-    synchronized void clear() {
+    public synchronized void clear() {
         batches.clear();
     }
 }

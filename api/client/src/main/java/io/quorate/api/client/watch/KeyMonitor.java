@@ -1,4 +1,4 @@
-package io.quorate.api.client;
+package io.quorate.api.client.watch;
 
 import com.google.protobuf.ByteString;
 
@@ -36,7 +36,7 @@ import java.util.concurrent.atomic.AtomicInteger;
  * second, and each key at most every 0.4 s. Unlike a watch, a check holds no memory on a member, so
  * a member cannot refuse it for good. Thread-safe; never blocks.
  */
-final class KeyMonitor {
+public final class KeyMonitor {
     private static final Duration PERIOD = Duration.ofMillis(400);
 
     /** The default limit on the operations of a transaction. */
@@ -50,7 +50,7 @@ final class KeyMonitor {
     private static final Duration CALL_TIMEOUT = Duration.ofSeconds(3);
 
     /** The wait for one change of a key. */
-    final class Check {
+    public final class Check {
         private final ByteString key;
         private final long modRevision;
         private final CompletableFuture<Optional<KeyValue>> changed = new CompletableFuture<>();
@@ -65,7 +65,7 @@ final class KeyMonitor {
          * Starts the check, and returns a future for the key as a linearizable read has found it.
          * The future fails if the user may not read the key. Its stages must not block.
          */
-        CompletableFuture<Optional<KeyValue>> start() {
+        public CompletableFuture<Optional<KeyValue>> start() {
             checks.add(this);
             if (cancelled) checks.remove(this);
             scheduleSweep();
@@ -75,7 +75,7 @@ final class KeyMonitor {
         /**
          * Ends the check, also before its start. A read in flight may still complete the future.
          */
-        void cancel() {
+        public void cancel() {
             cancelled = true;
             checks.remove(this);
         }
@@ -100,7 +100,7 @@ final class KeyMonitor {
     /** Guarded by this. */
     private Iterator<Check> cursor = Collections.emptyIterator();
 
-    KeyMonitor(RpcClient rpc) {
+    public KeyMonitor(RpcClient rpc) {
         this.rpc = rpc;
     }
 
@@ -109,7 +109,7 @@ final class KeyMonitor {
      *
      * @param modRevision the revision of the key's latest write; 0 if the key is absent
      */
-    Check newCheck(ByteString key, long modRevision) {
+    public Check newCheck(ByteString key, long modRevision) {
         return new Check(key, modRevision);
     }
 

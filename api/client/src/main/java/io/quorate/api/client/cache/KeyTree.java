@@ -1,4 +1,4 @@
-package io.quorate.api.client;
+package io.quorate.api.client.cache;
 
 import static java.util.Objects.requireNonNull;
 
@@ -18,8 +18,8 @@ import java.util.function.Function;
  * An immutable set of keys, in key order. A change takes logarithmic time, because the new tree
  * shares all nodes but those on one path with the old. It is an AVL tree.
  */
-final class KeyTree extends AbstractCollection<CachedKey> {
-    static final KeyTree EMPTY = new KeyTree(null, 0);
+public final class KeyTree extends AbstractCollection<CachedKey> {
+    public static final KeyTree EMPTY = new KeyTree(null, 0);
 
     private static final Comparator<ByteString> ORDER =
             ByteString.unsignedLexicographicalComparator();
@@ -38,7 +38,7 @@ final class KeyTree extends AbstractCollection<CachedKey> {
         this.size = size;
     }
 
-    @Nullable CachedKey get(ByteString key) {
+    public @Nullable CachedKey get(ByteString key) {
         for (Node node = root; node != null; ) {
             int order = ORDER.compare(key, node.entry.name());
             if (order == 0) return node.entry;
@@ -47,7 +47,7 @@ final class KeyTree extends AbstractCollection<CachedKey> {
         return null;
     }
 
-    KeyTree with(CachedKey entry) {
+    public KeyTree with(CachedKey entry) {
         return new KeyTree(with(root, entry), get(entry.name()) == null ? size + 1 : size);
     }
 
@@ -60,7 +60,7 @@ final class KeyTree extends AbstractCollection<CachedKey> {
                 : balanced(node.left, node.entry, with(node.right, entry));
     }
 
-    KeyTree without(ByteString key) {
+    public KeyTree without(ByteString key) {
         return get(key) == null ? this : new KeyTree(without(requireNonNull(root), key), size - 1);
     }
 
@@ -106,7 +106,7 @@ final class KeyTree extends AbstractCollection<CachedKey> {
     }
 
     /** Returns an unmodifiable view that converts each key when it is read. */
-    <T> Collection<T> view(Function<CachedKey, T> convert) {
+    public <T> Collection<T> view(Function<CachedKey, T> convert) {
         return new AbstractCollection<>() {
             @Override
             public Iterator<T> iterator() {

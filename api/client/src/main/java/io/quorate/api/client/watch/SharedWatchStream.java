@@ -1,9 +1,10 @@
-package io.quorate.api.client;
+package io.quorate.api.client.watch;
 
 import io.grpc.Channel;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.Status;
+import io.quorate.api.client.RequestFailedException;
 import io.quorate.api.client.call.History;
 import io.quorate.api.client.rpc.Backoff;
 import io.quorate.api.client.rpc.RetryPolicy;
@@ -37,12 +38,12 @@ import java.util.function.Consumer;
  * <p>Watches are created one at a time, as in etcd's Go client, because a response does not name
  * the request that it answers.
  */
-final class SharedWatchStream {
+public final class SharedWatchStream {
     /**
      * Receives the events of one watch, in order. Runs on a thread of the client, and must not
      * block.
      */
-    interface Listener {
+    public interface Listener {
         /** Runs each time that a member has created the watch. */
         default void onConnected() {}
 
@@ -55,7 +56,7 @@ final class SharedWatchStream {
     }
 
     /** One watch. */
-    final class Subscription {
+    public final class Subscription {
         private final WatchCreateRequest request;
         private final History history;
         private final Listener listener;
@@ -77,7 +78,7 @@ final class SharedWatchStream {
         }
 
         /** Starts the watch, and returns a future that fails if the watch cannot continue. */
-        CompletableFuture<Void> start() {
+        public CompletableFuture<Void> start() {
             synchronized (SharedWatchStream.this) {
                 if (!cancelled) uncreated.add(this);
             }
@@ -86,12 +87,12 @@ final class SharedWatchStream {
         }
 
         /** Returns the member's revision when it created the watch; 0 while it is disconnected. */
-        long connectedRevision() {
+        public long connectedRevision() {
             return connectedRevision;
         }
 
         /** Ends the watch, also before its start. A delivery in progress continues. */
-        void cancel() {
+        public void cancel() {
             synchronized (SharedWatchStream.this) {
                 cancelled = true;
                 connectedRevision = 0;
@@ -127,7 +128,7 @@ final class SharedWatchStream {
     private static final long NO_WATCH = -1;
 
     /** A member ignores a request for progress while any watch of the stream catches up. */
-    static final Duration PROGRESS_RETRY = Duration.ofMillis(50);
+    public static final Duration PROGRESS_RETRY = Duration.ofMillis(50);
 
     private final RpcClient rpc;
     private final boolean isUrgent;
@@ -150,12 +151,12 @@ final class SharedWatchStream {
     }
 
     /** Returns a stream in the urgent lane, whose watches advance only with their events. */
-    static SharedWatchStream forLocks(RpcClient rpc) {
+    public static SharedWatchStream forLocks(RpcClient rpc) {
         return new SharedWatchStream(rpc, true, false);
     }
 
     /** Returns a stream whose watches also follow the store's revision while they are idle. */
-    static SharedWatchStream forCaches(RpcClient rpc) {
+    public static SharedWatchStream forCaches(RpcClient rpc) {
         return new SharedWatchStream(rpc, false, true);
     }
 
@@ -165,16 +166,17 @@ final class SharedWatchStream {
      * @param request has a start revision above 1
      * @param history that of the read which the watch continues
      */
-    Subscription newSubscription(WatchCreateRequest request, History history, Listener listener) {
+    public Subscription newSubscription(
+            WatchCreateRequest request, History history, Listener listener) {
         return new Subscription(request, history, listener);
     }
 
-    synchronized int size() {
+    public synchronized int size() {
         return uncreated.size() + byWatchId.size();
     }
 
     /** Asks the member to advance the revision of all watches to its own. */
-    void requestProgress() {
+    public void requestProgress() {
         synchronized (this) {
             wantsProgress = true;
         }
@@ -265,7 +267,7 @@ final class SharedWatchStream {
                                 requestProgress();
                                 requestProgressPeriodically();
                             },
-                            Watch.PROGRESS_PERIOD.toNanos());
+                            WatchMessages.PROGRESS_PERIOD.toNanos());
         }
 
         void close() {
@@ -285,7 +287,7 @@ final class SharedWatchStream {
                 wantsProgress = false;
                 awaitsProgress = true;
                 progressRequests++;
-                unsent.add(Watch.PROGRESS_REQUEST);
+                unsent.add(WatchMessages.PROGRESS_REQUEST);
             }
             long number = progressRequests;
             List<WatchRequest> requests = List.copyOf(unsent);
@@ -332,7 +334,7 @@ final class SharedWatchStream {
                 if (target == null) return;
                 List<Event> events = response.getEventsList();
                 if (response.getCanceled()) {
-                    target.fail(Watch.failureOf(response));
+                    target.fail(WatchMessages.failureOf(response));
                 } else if (!events.isEmpty()) {
                     target.deliver(
                             events,
@@ -348,7 +350,7 @@ final class SharedWatchStream {
 
         private void onCreated(WatchResponse response) {
             RequestFailedException rejection =
-                    response.getCanceled() ? Watch.failureOf(response) : null;
+                    response.getCanceled() ? WatchMessages.failureOf(response) : null;
             // The token is in the headers of the stream, so a new token needs a new stream.
             if (rejection != null && rpc.isAuthRenewable(rejection.getStatus())) {
                 onClose(rejection.getStatus(), new Metadata());
