@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 import com.google.protobuf.ByteString;
 
 import io.quorate.api.client.call.Futures;
+import io.quorate.api.client.lease.LeaseSession;
 import io.quorate.api.client.worker.Worker;
 import io.quorate.api.proto.mvcc.KeyValue;
 
@@ -78,14 +79,18 @@ public final class Election implements AutoCloseable {
     }
 
     private CompletableFuture<Void> campaignAndLead(CompletableFuture<Void> stop) {
-        CompletableFuture<Session> session = taskEnded.thenCompose(ended -> client.sharedSession());
+        CompletableFuture<LeaseSession> session =
+                taskEnded.thenCompose(ended -> client.sessions().shared());
         var unused = stop.thenRun(() -> session.cancel(false));
         return session.thenCompose(alive -> campaign(alive, stop));
     }
 
-    private CompletableFuture<Void> campaign(Session session, CompletableFuture<Void> stop) {
+    private CompletableFuture<Void> campaign(LeaseSession session, CompletableFuture<Void> stop) {
         var waiter = new LockWaiter(Keys.of(value), null, worker::markWorking);
-        client.lockTable().enqueue(session.queueId(name, Keys.of(value)), waiter);
+        client.lockTable()
+                .enqueue(
+                        new LockQueue.Id(Keys.of(name), session.id(), Keys.of(value), session),
+                        waiter);
         var unused = stop.thenRun(() -> waiter.turn.cancel(false));
         return waiter.turn
                 .thenComposeAsync(key -> lead(key.orElseThrow(), stop), client.rpc().tasks(true))

@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 
 import io.grpc.Status;
 import io.quorate.api.client.call.Futures;
+import io.quorate.api.client.lease.LeaseSession;
 import io.quorate.api.proto.TxnRequest;
 import io.quorate.api.proto.TxnResponse;
 
@@ -24,7 +25,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 public final class FencedLock implements AutoCloseable {
     private final Client client;
     private final String name;
-    private final Session session;
+    private final LeaseSession session;
     private final LockKey key;
     private final Thread acquirer;
     private final FencedWrites writes;

@@ -2,6 +2,11 @@ package io.quorate.api.client;
 
 import com.google.protobuf.ByteString;
 
+import io.quorate.api.client.call.Calls;
+import io.quorate.api.client.call.RetryingResponseStream;
+import io.quorate.api.client.kv.UpdateTurns;
+import io.quorate.api.client.lease.RegisteredKeys;
+import io.quorate.api.client.rpc.RpcClient;
 import io.quorate.api.proto.CompactionRequest;
 import io.quorate.api.proto.CompactionResponse;
 import io.quorate.api.proto.DeleteRangeRequest;
@@ -36,10 +41,14 @@ public final class KvClient {
     private static final int MAX_BACKOFF_SHIFT = 5;
     private static final long MAX_ATTEMPT_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
-    private final Client client;
+    private final RpcClient rpc;
+    private final RegisteredKeys registeredKeys;
+    private final UpdateTurns updateTurns;
 
-    KvClient(Client client) {
-        this.client = client;
+    KvClient(RpcClient rpc, RegisteredKeys registeredKeys) {
+        this.rpc = rpc;
+        this.registeredKeys = registeredKeys;
+        this.updateTurns = new UpdateTurns(rpc);
     }
 
     /** Returns the current value of a key, or empty if the key does not exist. */
@@ -64,12 +73,12 @@ public final class KvClient {
 
     /** Starts to read the keys with a prefix in pages, all at the current revision. */
     public Scan scan(String prefix) {
-        return new Scan(client.rpc(), Keys.of(prefix));
+        return new Scan(rpc, Keys.of(prefix));
     }
 
     /** Reads a key or a range of keys. */
     public RangeResponse range(RangeRequest request) {
-        return client.call(KVGrpc.getRangeMethod(), request);
+        return Calls.execute(rpc, KVGrpc.getRangeMethod(), request);
     }
 
     /**
@@ -79,7 +88,7 @@ public final class KvClient {
      * @param timeout the timeout for the entire stream; zero for none
      */
     public ResponseStream<RangeStreamResponse> rangeStream(RangeRequest request, Duration timeout) {
-        return client.stream(KVGrpc.getRangeStreamMethod(), request, timeout);
+        return new RetryingResponseStream<>(rpc, KVGrpc.getRangeStreamMethod(), request, timeout);
     }
 
     /** Sets the value of a key. Both are encoded as UTF-8. */
@@ -102,7 +111,7 @@ public final class KvClient {
     }
 
     public PutResponse put(PutRequest request) {
-        return client.call(KVGrpc.getPutMethod(), client.registeredKeys().attach(request));
+        return Calls.execute(rpc, KVGrpc.getPutMethod(), registeredKeys.attach(request));
     }
 
     /**
@@ -116,7 +125,7 @@ public final class KvClient {
     }
 
     public DeleteRangeResponse delete(DeleteRangeRequest request) {
-        return client.call(KVGrpc.getDeleteRangeMethod(), request);
+        return Calls.execute(rpc, KVGrpc.getDeleteRangeMethod(), request);
     }
 
     /**
@@ -147,7 +156,7 @@ public final class KvClient {
 
     /** Like {@link #update}, for binary values. */
     public ByteString updateBytes(String key, Function<Optional<ByteString>, ByteString> change) {
-        return client.updateTurns().run(key, () -> updateUntilUnchanged(key, change));
+        return updateTurns.run(key, () -> updateUntilUnchanged(key, change));
     }
 
     private ByteString updateUntilUnchanged(
@@ -175,7 +184,7 @@ public final class KvClient {
 
     /** Executes a transaction atomically. */
     public TxnResponse txn(TxnRequest request) {
-        return client.call(KVGrpc.getTxnMethod(), client.registeredKeys().attach(request));
+        return Calls.execute(rpc, KVGrpc.getTxnMethod(), registeredKeys.attach(request));
     }
 
     /**
@@ -184,7 +193,8 @@ public final class KvClient {
      * @param physical whether to wait until the compacted revisions have been removed from storage
      */
     public CompactionResponse compact(long revision, boolean physical) {
-        return client.call(
+        return Calls.execute(
+                rpc,
                 KVGrpc.getCompactMethod(),
                 CompactionRequest.newBuilder().setRevision(revision).setPhysical(physical).build());
     }

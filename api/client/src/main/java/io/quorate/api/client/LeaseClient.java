@@ -3,9 +3,8 @@ package io.quorate.api.client;
 import static java.util.Objects.requireNonNull;
 
 import io.grpc.Status;
-import io.quorate.api.client.call.Failures;
 import io.quorate.api.client.call.Futures;
-import io.quorate.api.client.rpc.RetryPolicy;
+import io.quorate.api.client.lease.LeaseRenewer;
 import io.quorate.api.client.rpc.RpcClient;
 import io.quorate.api.proto.LeaseGrantRequest;
 import io.quorate.api.proto.LeaseGrantResponse;
@@ -14,12 +13,11 @@ import io.quorate.api.proto.LeaseKeepAliveRequest;
 import io.quorate.api.proto.LeaseKeepAliveResponse;
 import io.quorate.api.proto.LeaseLeasesRequest;
 import io.quorate.api.proto.LeaseLeasesResponse;
-import io.quorate.api.proto.LeaseRevokeRequest;
 import io.quorate.api.proto.LeaseRevokeResponse;
 import io.quorate.api.proto.LeaseTimeToLiveRequest;
 import io.quorate.api.proto.LeaseTimeToLiveResponse;
 
-import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 
 /**
@@ -28,10 +26,14 @@ import java.util.function.Consumer;
 public final class LeaseClient {
     private final Client client;
     private final LeaseRenewer renewer;
+    private final Executor listeners;
+    private final RpcClient rpc;
 
-    LeaseClient(Client client, LeaseRenewer renewer) {
+    LeaseClient(Client client, RpcClient rpc, LeaseRenewer renewer, Executor listeners) {
         this.client = client;
         this.renewer = renewer;
+        this.listeners = listeners;
+        this.rpc = rpc;
     }
 
     /** Grants a lease with a server-assigned ID. The server may raise the TTL to its minimum. */
@@ -59,23 +61,7 @@ public final class LeaseClient {
      *     until it is closed
      */
     public LeaseRevokeResponse revoke(long id) {
-        return Futures.awaitRelease(startRevoke(id), client.rpc());
-    }
-
-    CompletableFuture<LeaseRevokeResponse> startRevoke(long id) {
-        renewer.onRevoke(id);
-        RpcClient rpc = client.rpc();
-        var request = LeaseRevokeRequest.newBuilder().setID(id).build();
-        var call = rpc.newCall(LeaseGrpc.getLeaseRevokeMethod(), request, RetryPolicy.PERSISTENT);
-        return call.urgent()
-                .start()
-                .exceptionallyCompose(failure ->
-                        // The retry may have found the work of the first attempt.
-                        call.hasLostAttempt()
-                                        && Failures.of(failure) instanceof LeaseNotFoundException
-                                ? CompletableFuture.completedFuture(
-                                        LeaseRevokeResponse.getDefaultInstance())
-                                : CompletableFuture.failedFuture(failure));
+        return Futures.awaitRelease(renewer.revoke(id), rpc);
     }
 
     /**
@@ -127,7 +113,7 @@ public final class LeaseClient {
      * @throws RequestFailedException if the first renewal is refused, or is not answered in time
      */
     public LeaseKeepAlive keepAlive(long id) {
-        return renewer.register(id, null, client.callbacks().listeners());
+        return renewer.register(id, null, listeners);
     }
 
     /**
@@ -137,7 +123,6 @@ public final class LeaseClient {
      *     may block, and then gets only the latest renewal. Its exceptions are logged
      */
     public LeaseKeepAlive keepAlive(long id, Consumer<LeaseKeepAliveResponse> onRenewal) {
-        return renewer.register(
-                id, requireNonNull(onRenewal, "onRenewal"), client.callbacks().listeners());
+        return renewer.register(id, requireNonNull(onRenewal, "onRenewal"), listeners);
     }
 }

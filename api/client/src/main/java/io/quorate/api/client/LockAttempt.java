@@ -7,6 +7,7 @@ import com.google.protobuf.ByteString;
 import io.grpc.Deadline;
 import io.quorate.api.client.call.Failures;
 import io.quorate.api.client.call.Futures;
+import io.quorate.api.client.lease.LeaseSession;
 
 import org.jspecify.annotations.Nullable;
 
@@ -25,7 +26,7 @@ final class LockAttempt {
     private static final Duration MIN_RESPONSE_WAIT = Duration.ofSeconds(1);
 
     private final Client client;
-    private final @Nullable Session ownSession;
+    private final @Nullable LeaseSession ownSession;
     private final String name;
     private final ByteString label;
 
@@ -38,7 +39,7 @@ final class LockAttempt {
      *
      * @param ownSession null for the client's shared session, which is replaced when it is lost
      */
-    LockAttempt(Client client, @Nullable Session ownSession, String name) {
+    LockAttempt(Client client, @Nullable LeaseSession ownSession, String name) {
         this.client = client;
         this.ownSession = ownSession;
         this.name = checkName(name);
@@ -90,9 +91,9 @@ final class LockAttempt {
 
     private Optional<FencedLock> queueUntilDecided() {
         while (responseDeadline == null || !responseDeadline.isExpired()) {
-            Session session = ownSession;
+            LeaseSession session = ownSession;
             if (session == null) {
-                CompletableFuture<Session> shared = client.sharedSession();
+                CompletableFuture<LeaseSession> shared = client.sessions().shared();
                 if (!Futures.awaitDone(shared, responseDeadline)) break;
                 session = Futures.resultOf(shared);
             }
@@ -110,11 +111,12 @@ final class LockAttempt {
         return Optional.empty();
     }
 
-    private Optional<FencedLock> queue(Session session) {
+    private Optional<FencedLock> queue(LeaseSession session) {
         Failures.throwIfInterrupted();
         if (!session.isAlive()) throw session.endReason();
         var waiter = new LockWaiter(label, turnDeadline, null);
-        client.lockTable().enqueue(session.queueId(name, null), waiter);
+        client.lockTable()
+                .enqueue(new LockQueue.Id(Keys.of(name), session.id(), null, session), waiter);
         Optional<FencedLock> lock = Optional.empty();
         try {
             lock =

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 
 import io.grpc.Status;
 import io.quorate.api.client.call.Ops;
+import io.quorate.api.client.lease.LeaseSession;
 import io.quorate.api.client.rpc.RetryingUnaryCall;
 import io.quorate.api.proto.PutRequest;
 import io.quorate.api.proto.RequestOp;
@@ -49,7 +50,7 @@ final class LockKey {
     volatile boolean mayBeDeleted;
 
     LockKey(LockQueue queue, ByteString name, ByteString value) {
-        Session session = queue.id().session();
+        LeaseSession session = queue.id().session();
         this.queue = queue;
         this.name = name;
         this.value = value;
@@ -77,7 +78,7 @@ final class LockKey {
 
     /** Returns whether the key's lease is known to be no longer renewed. */
     boolean expiresByItself() {
-        Session session = queue.id().session();
+        LeaseSession session = queue.id().session();
         return session != null && !session.isAlive();
     }
 

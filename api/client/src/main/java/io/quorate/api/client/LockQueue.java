@@ -10,6 +10,7 @@ import io.grpc.StatusRuntimeException;
 import io.quorate.api.client.call.Failures;
 import io.quorate.api.client.call.History;
 import io.quorate.api.client.call.Ops;
+import io.quorate.api.client.lease.LeaseSession;
 import io.quorate.api.client.rpc.RetryPolicy;
 import io.quorate.api.client.rpc.RetryingUnaryCall;
 import io.quorate.api.client.watch.KeyMonitor;
@@ -75,7 +76,11 @@ final class LockQueue {
      * @param session that of the lease. Null for a lease that the caller manages, which selects
      *     etcd's rules: any existing key of the lease is adopted, and any key is waited for
      */
-    record Id(ByteString name, long lease, @Nullable ByteString value, @Nullable Session session) {}
+    record Id(
+            ByteString name,
+            long lease,
+            @Nullable ByteString value,
+            @Nullable LeaseSession session) {}
 
     private enum State {
         IDLE,
@@ -502,7 +507,7 @@ final class LockQueue {
 
     private void onRequestFailed(Throwable cause) {
         StatusRuntimeException reason = Failures.of(cause);
-        Session session = id.session();
+        LeaseSession session = id.session();
         if (reason instanceof LeaseNotFoundException && session != null) {
             effects.add(() -> session.end(reason));
         }

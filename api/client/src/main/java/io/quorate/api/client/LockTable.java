@@ -5,6 +5,7 @@ import com.google.protobuf.ByteString;
 import io.grpc.Deadline;
 import io.grpc.Status;
 import io.quorate.api.client.call.Futures;
+import io.quorate.api.client.lease.LeaseSession;
 import io.quorate.api.client.rpc.RpcClient;
 import io.quorate.api.client.rpc.Statuses;
 import io.quorate.api.client.watch.KeyMonitor;
@@ -165,7 +166,7 @@ final class LockTable {
     }
 
     private void deleteLateWrites(LockKey key, Deadline window) {
-        Session session = key.queue.id().session();
+        LeaseSession session = key.queue.id().session();
         KeyMonitor.Check check = monitor.newCheck(key.name, 0);
         CompletableFuture<Optional<KeyValue>> reappeared = check.start();
         Runnable stop = () -> reappeared.complete(Optional.empty());

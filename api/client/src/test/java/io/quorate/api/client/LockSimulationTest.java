@@ -9,6 +9,7 @@ import io.grpc.Deadline;
 import io.quorate.api.client.SimulatedMember.Weakening;
 import io.quorate.api.client.call.Ops;
 import io.quorate.api.client.internal.Clients;
+import io.quorate.api.client.lease.LeaseSession;
 import io.quorate.api.client.rpc.SimulatedThreads;
 import io.quorate.api.proto.LeaseGrantResponse;
 import io.quorate.api.proto.TxnRequest;
@@ -143,14 +144,15 @@ final class LockSimulationTest {
             Process(long lease) {
                 var grant = LeaseGrantResponse.newBuilder().setID(lease).setTTL(60).build();
                 var session =
-                        new Session(
-                                client,
+                        new LeaseSession(
+                                client.rpc(),
+                                client.leaseRenewer(),
                                 grant,
                                 onRenewal -> new LastingLease(lease, new CompletableFuture<>()));
                 queue =
                         random.nextInt(4) == 0
                                 ? new LockQueue.Id(Keys.of("lock"), lease, null, null)
-                                : session.queueId("lock", null);
+                                : new LockQueue.Id(Keys.of("lock"), lease, null, session);
             }
 
             void start() {

@@ -1,4 +1,4 @@
-package io.quorate.api.client;
+package io.quorate.api.client.lease;
 
 import static io.quorate.api.client.rpc.ClientPolicy.Rule.LEAVES_BAD_MEMBERS;
 
@@ -10,6 +10,9 @@ import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.quorate.api.client.LeaseKeepAlive;
+import io.quorate.api.client.LeaseNotFoundException;
+import io.quorate.api.client.RequestFailedException;
 import io.quorate.api.client.call.Callbacks;
 import io.quorate.api.client.call.Failures;
 import io.quorate.api.client.rpc.Backoff;
@@ -21,6 +24,8 @@ import io.quorate.api.http.grpc.server.InProcessServer;
 import io.quorate.api.proto.LeaseGrpc;
 import io.quorate.api.proto.LeaseKeepAliveRequest;
 import io.quorate.api.proto.LeaseKeepAliveResponse;
+import io.quorate.api.proto.LeaseRevokeRequest;
+import io.quorate.api.proto.LeaseRevokeResponse;
 
 import org.jspecify.annotations.Nullable;
 
@@ -57,7 +62,7 @@ import java.util.function.Supplier;
  *
  * <p>Thread-safe. One lock guards all state. Nothing blocks or calls the application under it.
  */
-final class LeaseRenewer implements AutoCloseable {
+public final class LeaseRenewer implements AutoCloseable {
     /** The part of the TTL that covers clock drift, and the holder's reaction to a loss. */
     private static final int SAFETY_MARGIN_DIVISOR = 10;
 
@@ -90,7 +95,7 @@ final class LeaseRenewer implements AutoCloseable {
 
     private boolean closed;
 
-    LeaseRenewer(RpcClient rpc) {
+    public LeaseRenewer(RpcClient rpc) {
         this.rpc = rpc;
         this.backoff = rpc.newBackoff();
     }
@@ -100,7 +105,7 @@ final class LeaseRenewer implements AutoCloseable {
      *
      * @param callbacks runs {@code onRenewal}, and the stages of the completion
      */
-    Renewal register(
+    public LeaseKeepAlive register(
             long id, @Nullable Consumer<LeaseKeepAliveResponse> onRenewal, Executor callbacks) {
         var renewal = new Renewal(id, onRenewal, callbacks);
         lock.lock();
@@ -120,20 +125,31 @@ final class LeaseRenewer implements AutoCloseable {
         }
     }
 
-    /** Reports a lease as lost, because this client is about to revoke it. */
-    void onRevoke(long id) {
+    /** Reports a lease as lost, and then revokes it. The call continues until it is answered. */
+    public CompletableFuture<LeaseRevokeResponse> revoke(long id) {
         lock.lock();
         try {
             renewalsOf(id).forEach(renewal -> renewal.end(new LeaseNotFoundException()));
         } finally {
             lock.unlock();
         }
+        var request = LeaseRevokeRequest.newBuilder().setID(id).build();
+        var call = rpc.newCall(LeaseGrpc.getLeaseRevokeMethod(), request, RetryPolicy.PERSISTENT);
+        return call.urgent()
+                .start()
+                .exceptionallyCompose(failure ->
+                        // The retry may have found the work of the first attempt.
+                        call.hasLostAttempt()
+                                        && Failures.of(failure) instanceof LeaseNotFoundException
+                                ? CompletableFuture.completedFuture(
+                                        LeaseRevokeResponse.getDefaultInstance())
+                                : CompletableFuture.failedFuture(failure));
     }
 
     /**
      * Returns a query for whether all current keep-alives of a lease have failed since, and why.
      */
-    Supplier<Optional<Throwable>> lossOf(long id) {
+    public Supplier<Optional<Throwable>> lossOf(long id) {
         List<Renewal> renewals;
         lock.lock();
         try {
@@ -325,7 +341,7 @@ final class LeaseRenewer implements AutoCloseable {
     }
 
     /** The renewals of one lease for one caller. */
-    final class Renewal implements LeaseKeepAlive {
+    private final class Renewal implements LeaseKeepAlive {
         private final long id;
         private final @Nullable Consumer<LeaseKeepAliveResponse> listener;
         private final Executor callbacks;

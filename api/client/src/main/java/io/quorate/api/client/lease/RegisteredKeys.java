@@ -1,7 +1,8 @@
-package io.quorate.api.client;
+package io.quorate.api.client.lease;
 
 import com.google.protobuf.ByteString;
 
+import io.quorate.api.client.Registration;
 import io.quorate.api.proto.PutRequest;
 import io.quorate.api.proto.RequestOp;
 import io.quorate.api.proto.TxnRequest;
@@ -13,26 +14,26 @@ import java.util.concurrent.ConcurrentHashMap;
  * Gives the lease of a {@link Registration} to the client's own puts of its key. Without a lease,
  * the key would stay for good if the process crashed next. Thread-safe.
  */
-final class RegisteredKeys {
-    private final Map<ByteString, Session> sessionsByKey = new ConcurrentHashMap<>();
+public final class RegisteredKeys {
+    private final Map<ByteString, LeaseSession> sessionsByKey = new ConcurrentHashMap<>();
 
-    void add(ByteString key, Session session) {
+    void add(ByteString key, LeaseSession session) {
         sessionsByKey.put(key, session);
     }
 
-    void remove(ByteString key, Session session) {
+    void remove(ByteString key, LeaseSession session) {
         sessionsByKey.remove(key, session);
     }
 
-    PutRequest attach(PutRequest put) {
+    public PutRequest attach(PutRequest put) {
         if (sessionsByKey.isEmpty() || put.getLease() != 0 || put.getIgnoreLease()) return put;
-        Session session = sessionsByKey.get(put.getKey());
+        LeaseSession session = sessionsByKey.get(put.getKey());
         return session == null || !session.isAlive()
                 ? put
-                : put.toBuilder().setLease(session.leaseId()).build();
+                : put.toBuilder().setLease(session.id()).build();
     }
 
-    TxnRequest attach(TxnRequest txn) {
+    public TxnRequest attach(TxnRequest txn) {
         if (sessionsByKey.isEmpty()) return txn;
         return txn.toBuilder()
                 .clearSuccess()
