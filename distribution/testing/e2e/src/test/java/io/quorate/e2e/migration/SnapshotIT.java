@@ -330,7 +330,8 @@ class SnapshotIT {
     private static String withoutExtensions(String help) {
         String flags =
                 "crypto-plugin|into|no-ttl|plugins-dir|storage-\\w+|transformer|v2-keys|wal-dir";
-        return help.replaceAll("(?m)^ +(backups?|rollback|support-archive|--(" + flags + ")) .*\n", "")
+        return help.replaceAll(
+                        "(?m)^ +(backups?|rollback|support-archive|--(" + flags + ")) .*\n", "")
                 .replaceAll("(?m)^(  [a-z]+) +(?=[A-Z])", "$1 ")
                 .replaceAll("(?m)^( +(-\\w, )?--\\S+( \\S+)?) {2,}", "$1   ");
     }

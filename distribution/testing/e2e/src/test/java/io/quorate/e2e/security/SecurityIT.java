@@ -1,7 +1,5 @@
 package io.quorate.e2e.security;
 
-import io.quorate.api.proto.support.ArchiveRequest;
-import io.quorate.api.proto.support.SupportGrpc;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
@@ -31,6 +29,8 @@ import io.quorate.api.proto.WatchResponse;
 import io.quorate.api.proto.election.ElectionGrpc;
 import io.quorate.api.proto.health.HealthGrpc;
 import io.quorate.api.proto.lock.LockGrpc;
+import io.quorate.api.proto.support.ArchiveRequest;
+import io.quorate.api.proto.support.SupportGrpc;
 import io.quorate.e2e.framework.Binaries;
 import io.quorate.e2e.framework.Cluster;
 import io.quorate.e2e.framework.Exec;
