@@ -4,17 +4,14 @@ import static java.util.Objects.requireNonNull;
 
 import com.google.protobuf.ByteString;
 
-import io.quorate.api.client.call.Futures;
-import io.quorate.api.client.lease.LeaseSession;
-import io.quorate.api.client.worker.Worker;
+import io.quorate.api.client.lock.Candidate;
+import io.quorate.api.client.lock.Locks;
+import io.quorate.api.client.lock.Predecessors;
+import io.quorate.api.client.worker.Workers;
 import io.quorate.api.proto.mvcc.KeyValue;
 
-import org.jspecify.annotations.Nullable;
-
-import java.time.Duration;
 import java.util.Comparator;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 
 /**
@@ -56,109 +53,31 @@ public final class Election implements AutoCloseable {
         }
     }
 
-    private static final System.Logger LOG = System.getLogger("io.quorate.api.client");
-
-    private final Client client;
+    private final KvClient kv;
     private final String name;
-    private final String value;
-    private final Task task;
-    private final Worker worker;
-    private volatile @Nullable FencedLock currentTerm;
+    private final Candidate candidate;
 
-    /** The task of a suspended election can outlast its term. */
-    private volatile CompletableFuture<Void> taskEnded = CompletableFuture.completedFuture(null);
-
-    Election(Client client, String name, String value, Task task) {
-        this.client = client;
-        this.name = LockAttempt.checkName(name);
-        this.value = requireNonNull(value, "value");
-        this.task = requireNonNull(task, "task");
-        this.worker =
-                client.workers().newWorker("the election \"" + name + "\"", this::campaignAndLead);
-        client.workers().start(worker, true);
-    }
-
-    private CompletableFuture<Void> campaignAndLead(CompletableFuture<Void> stop) {
-        CompletableFuture<LeaseSession> session =
-                taskEnded.thenCompose(ended -> client.sessions().shared());
-        var unused = stop.thenRun(() -> session.cancel(false));
-        return session.thenCompose(alive -> campaign(alive, stop));
-    }
-
-    private CompletableFuture<Void> campaign(LeaseSession session, CompletableFuture<Void> stop) {
-        var waiter = new LockWaiter(Keys.of(value), null, worker::markWorking);
-        client.lockTable()
-                .enqueue(
-                        new LockQueue.Id(Keys.of(name), session.id(), Keys.of(value), session),
-                        waiter);
-        var unused = stop.thenRun(() -> waiter.turn.cancel(false));
-        return waiter.turn
-                .thenComposeAsync(key -> lead(key.orElseThrow(), stop), client.rpc().tasks(true))
-                .exceptionallyCompose(failure ->
-                        Futures.atMost(waiter.leave(), LockWaiter.WITHDRAWAL_WAIT, client.rpc())
-                                .thenCompose(left -> CompletableFuture.failedFuture(failure)));
-    }
-
-    private CompletableFuture<Void> lead(LockKey key, CompletableFuture<Void> stop) {
-        var ended = new CompletableFuture<Void>();
-        Thread thread =
-                Thread.ofPlatform()
-                        .daemon()
-                        .name("quorate leader of " + name)
-                        .unstarted(() -> runTask(ended));
-        FencedLock term = FencedLock.acquired(client, name, key, thread);
-        currentTerm = term;
-        worker.setTaskThread(thread);
-        try {
-            thread.start();
-        } catch (OutOfMemoryError e) {
-            var unused = term.release();
-            throw e;
-        }
-        taskEnded = ended;
-        term.onLoss(thread::interrupt);
-        Duration ttl = client.config().sessionTtl();
-        return CompletableFuture.anyOf(ended, stop)
-                .thenCompose(first -> {
-                    term.abdicate();
-                    // A task that ignores the interrupt delays its successor no longer than a crash
-                    // would.
-                    return Futures.atMost(ended, ttl, client.rpc());
-                })
-                .thenCompose(waited -> {
-                    if (!ended.isDone()) {
-                        client.rpc()
-                                .log(
-                                        System.Logger.Level.WARNING,
-                                        "the task of the election \""
-                                                + name
-                                                + "\" has ignored its interrupt; handing over anyway");
-                    }
-                    return Futures.atMost(term.release(), ttl, client.rpc());
-                });
-    }
-
-    private void runTask(CompletableFuture<Void> ended) {
-        FencedLock term = requireNonNull(currentTerm);
-        try {
-            task.run(term.asTerm());
-        } catch (Exception | Error e) {
-            var level = term.isHeld() ? System.Logger.Level.ERROR : System.Logger.Level.DEBUG;
-            LOG.log(level, "the task of the election \"" + name + "\" has failed", e);
-        } finally {
-            ended.complete(null);
-        }
+    Election(Locks locks, Workers workers, KvClient kv, String name, String value, Task task) {
+        requireNonNull(task, "task");
+        this.kv = kv;
+        this.name = name;
+        this.candidate =
+                new Candidate(
+                        locks,
+                        workers,
+                        name,
+                        value,
+                        term -> task.run(new FencedLock(term, term::abdicate)));
     }
 
     /** Returns whether this candidate leads; see {@link FencedLock#isHeld}. Does not block. */
     public boolean isLeader() {
-        FencedLock term = currentTerm;
-        return term != null && term.isHeld();
+        return candidate.isLeader();
     }
 
     /** Reads the current leader, which is empty if there is no candidate. */
     public Optional<Leader> leader() {
-        return Leader.among(name, client.kv().scan(name + "/").stream());
+        return Leader.among(name, kv.scan(name + "/").stream());
     }
 
     /**
@@ -168,7 +87,6 @@ public final class Election implements AutoCloseable {
      */
     @Override
     public void close() {
-        CompletableFuture<?> ended = worker.unlessCalledByTask(worker.stop());
-        Futures.awaitUninterruptibly(ended, client.config().sessionTtl().multipliedBy(2));
+        candidate.close();
     }
 }

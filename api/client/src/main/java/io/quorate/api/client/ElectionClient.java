@@ -2,7 +2,9 @@ package io.quorate.api.client;
 
 import com.google.protobuf.ByteString;
 
-import io.quorate.api.client.call.Futures;
+import io.quorate.api.client.call.Calls;
+import io.quorate.api.client.lock.CallerLeaseLocks;
+import io.quorate.api.client.rpc.RpcClient;
 import io.quorate.api.proto.election.CampaignResponse;
 import io.quorate.api.proto.election.ElectionGrpc;
 import io.quorate.api.proto.election.LeaderKey;
@@ -17,10 +19,12 @@ import io.quorate.api.proto.election.ResignResponse;
  * keys of etcd's Election service. Thread-safe. See {@link Client} for blocking and error handling.
  */
 public final class ElectionClient {
-    private final Client client;
+    private final RpcClient rpc;
+    private final CallerLeaseLocks leaseLocks;
 
-    ElectionClient(Client client) {
-        this.client = client;
+    ElectionClient(RpcClient rpc, CallerLeaseLocks leaseLocks) {
+        this.rpc = rpc;
+        this.leaseLocks = leaseLocks;
     }
 
     /**
@@ -33,30 +37,23 @@ public final class ElectionClient {
      * @return a response with the leader key, which {@link #proclaim} and {@link #resign} require
      */
     public CampaignResponse campaign(ByteString name, long leaseId, ByteString value) {
-        long lease = LockClient.leaseOrDefault(client, leaseId);
-        LockKey key = LockClient.acquire(client, new LockQueue.Id(name, lease, value, null));
-        return CampaignResponse.newBuilder()
-                .setHeader(key.header)
-                .setLeader(
-                        LeaderKey.newBuilder()
-                                .setName(name)
-                                .setKey(key.name)
-                                .setRev(key.createRevision)
-                                .setLease(lease))
-                .build();
+        return leaseLocks.campaign(name, leaseId, value);
     }
 
     /** Updates the leader's value without a new election. */
     public ProclaimResponse proclaim(LeaderKey leaderKey, ByteString value) {
-        return client.call(
+        return Calls.execute(
+                rpc,
                 ElectionGrpc.getProclaimMethod(),
                 ProclaimRequest.newBuilder().setLeader(leaderKey).setValue(value).build());
     }
 
     /** Returns the current leader. */
     public LeaderResponse leader(ByteString name) {
-        return client.call(
-                ElectionGrpc.getLeaderMethod(), LeaderRequest.newBuilder().setName(name).build());
+        return Calls.execute(
+                rpc,
+                ElectionGrpc.getLeaderMethod(),
+                LeaderRequest.newBuilder().setName(name).build());
     }
 
     /**
@@ -65,7 +62,7 @@ public final class ElectionClient {
      * leader.
      */
     public ResponseStream<LeaderResponse> observe(ByteString name) {
-        return new LeaderStream(client.rpc(), name);
+        return new LeaderStream(rpc, name);
     }
 
     /**
@@ -76,9 +73,8 @@ public final class ElectionClient {
         if (leaderKey.getRev() <= 0) {
             throw new IllegalArgumentException("use the leader key that campaign returned");
         }
-        var release = client.lockTable().release(leaderKey.getKey(), leaderKey.getRev());
         return ResignResponse.newBuilder()
-                .setHeader(Futures.awaitRelease(release, client.rpc()))
+                .setHeader(leaseLocks.release(leaderKey.getKey(), leaderKey.getRev()))
                 .build();
     }
 }

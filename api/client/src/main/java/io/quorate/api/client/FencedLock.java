@@ -1,17 +1,6 @@
 package io.quorate.api.client;
 
-import static java.util.Objects.requireNonNull;
-
-import io.grpc.Status;
-import io.quorate.api.client.call.Futures;
-import io.quorate.api.client.lease.LeaseSession;
-import io.quorate.api.proto.TxnRequest;
-import io.quorate.api.proto.TxnResponse;
-
-import org.jspecify.annotations.Nullable;
-
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicBoolean;
+import io.quorate.api.client.lock.HeldLock;
 
 /**
  * One acquisition of a lock, or one term as the leader of an election. Closing it releases the
@@ -23,67 +12,23 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * distributed locking", 2016).
  */
 public final class FencedLock implements AutoCloseable {
-    private final Client client;
-    private final String name;
-    private final LeaseSession session;
-    private final LockKey key;
-    private final Thread acquirer;
-    private final FencedWrites writes;
-    private final AtomicBoolean closed;
+    private final HeldLock held;
 
-    /** Completes if the lock is lost before it is closed. */
-    private final CompletableFuture<Void> loss;
+    /** Releases the lock, unless this is a view. */
+    private final Runnable onClose;
 
-    /** Replaces the release in a view. */
-    private final @Nullable Runnable onClose;
-
-    private FencedLock(Client client, String name, LockKey key, Thread acquirer) {
-        this.client = client;
-        this.name = name;
-        this.session = requireNonNull(key.queue.id().session());
-        this.key = key;
-        this.acquirer = acquirer;
-        this.writes = new FencedWrites(client.kv(), key);
-        this.closed = new AtomicBoolean();
-        this.loss = new CompletableFuture<>();
-        this.onClose = null;
+    FencedLock(HeldLock held) {
+        this(held, held::close);
     }
 
-    private FencedLock(FencedLock owner, Runnable onClose) {
-        this.client = owner.client;
-        this.name = owner.name;
-        this.session = owner.session;
-        this.key = owner.key;
-        this.acquirer = owner.acquirer;
-        this.writes = owner.writes;
-        this.closed = owner.closed;
-        this.loss = owner.loss;
+    FencedLock(HeldLock held, Runnable onClose) {
+        this.held = held;
         this.onClose = onClose;
-    }
-
-    /**
-     * Returns the lock of a key that has got its turn.
-     *
-     * @throws RequestFailedException if the session has ended. The caller must release the key
-     */
-    static FencedLock acquired(Client client, String name, LockKey key, Thread acquirer) {
-        var lock = new FencedLock(client, name, key, acquirer);
-        lock.session.observe(key.name, key.header);
-        if (!lock.session.isAlive()) throw lock.session.endReason();
-        client.acquiredLocks().put(name, lock);
-        var unused = key.lost.thenAccept(lock::onKeyLost);
-        return lock;
-    }
-
-    private void onKeyLost(Throwable reason) {
-        client.acquiredLocks().remove(name, this);
-        client.lockEvents().onLockLost(name, reason, !session.isAlive());
-        if (!closed.get()) loss.complete(null);
     }
 
     /** Returns the name of the lock or the election. */
     public String name() {
-        return name;
+        return held.name();
     }
 
     /**
@@ -92,7 +37,7 @@ public final class FencedLock implements AutoCloseable {
      * It is the create revision of the lock's key. A restore with etcd's tool can lower it.
      */
     public long fencingToken() {
-        return key.createRevision;
+        return held.fencingToken();
     }
 
     /**
@@ -101,15 +46,7 @@ public final class FencedLock implements AutoCloseable {
      * the lock's key: within a second, plus 30 ms for each thousand locks of this client.
      */
     public boolean isHeld() {
-        return !closed.get() && !isLost();
-    }
-
-    boolean isHeldBy(Thread thread) {
-        return acquirer.equals(thread) && isHeld();
-    }
-
-    private boolean isLost() {
-        return key.lost.isDone() || !session.isAlive();
+        return held.isHeld();
     }
 
     /**
@@ -121,7 +58,7 @@ public final class FencedLock implements AutoCloseable {
      * @param action typically interrupts the work that the lock protects
      */
     public void onLoss(Runnable action) {
-        var unused = loss.thenRun(() -> client.callbacks().call(action));
+        held.onLoss(action);
     }
 
     /**
@@ -133,18 +70,7 @@ public final class FencedLock implements AutoCloseable {
      * later one of this lock.
      */
     public Txn txn() {
-        return new Txn(this::commit);
-    }
-
-    private TxnResponse commit(TxnRequest request) {
-        // The task of an election that is being closed may still save its state.
-        if (closed.get() || !session.isAlive()) throw lostException();
-        return writes.commit(request).orElseThrow(this::lostException);
-    }
-
-    private LockLostException lostException() {
-        return new LockLostException(
-                name, session.isAlive() ? key.lost.getNow(null) : session.endReason());
+        return new Txn(held::commit);
     }
 
     /**
@@ -152,19 +78,7 @@ public final class FencedLock implements AutoCloseable {
      * its writes, but must not release the lock.
      */
     public FencedLock borrow() {
-        return new FencedLock(this, () -> {});
-    }
-
-    /** Returns a view whose {@link #close} only {@linkplain #abdicate asks} the holder to stop. */
-    FencedLock asTerm() {
-        return new FencedLock(this, this::abdicate);
-    }
-
-    /** Reports a loss to the holder, but keeps the key until it is released. */
-    void abdicate() {
-        key.lost.complete(
-                new RequestFailedException(
-                        Status.CANCELLED.withDescription("the election was closed")));
+        return new FencedLock(held, () -> {});
     }
 
     /**
@@ -179,38 +93,11 @@ public final class FencedLock implements AutoCloseable {
      */
     @Override
     public void close() {
-        if (onClose != null) {
-            onClose.run();
-        } else if (closed.compareAndSet(false, true)) {
-            boolean wasLost = isLost();
-            // After a pause, this thread can see the loss before the session has reported it.
-            if (wasLost) {
-                if (!key.lost.isDone()) key.lost.complete(session.endReason());
-                loss.complete(null);
-            }
-            Futures.awaitUninterruptibly(release(), session.ttl());
-            if (wasLost || key.lost.isDone()) throw lostException();
-        }
-    }
-
-    /** Starts the release. The future completes with its answer, or with the end of the session. */
-    CompletableFuture<Void> release() {
-        closed.set(true);
-        client.acquiredLocks().remove(name, this);
-        key.queue.release(key);
-        var done = new CompletableFuture<Void>();
-        Runnable leaveSession = session.whenEnded(reason -> done.complete(null));
-        var unused =
-                key.released.whenComplete((header, refusal) -> {
-                    if (refusal == null) session.observe(key.name, header);
-                    leaveSession.run();
-                    done.complete(null);
-                });
-        return done;
+        onClose.run();
     }
 
     @Override
     public String toString() {
-        return "FencedLock[" + name + ", token " + fencingToken() + "]";
+        return "FencedLock[" + name() + ", token " + fencingToken() + "]";
     }
 }

@@ -2,16 +2,10 @@ package io.quorate.api.client;
 
 import com.google.protobuf.ByteString;
 
-import io.grpc.Status;
-import io.grpc.StatusRuntimeException;
-import io.quorate.api.client.call.Failures;
-import io.quorate.api.client.call.Futures;
 import io.quorate.api.client.call.Ops;
-import io.quorate.api.client.rpc.RetryPolicy;
-import io.quorate.api.client.rpc.RpcClient;
-import io.quorate.api.proto.LeaseGrpc;
-import io.quorate.api.proto.LeaseTimeToLiveRequest;
-import io.quorate.api.proto.ResponseHeader;
+import io.quorate.api.client.lock.CallerLeaseLocks;
+import io.quorate.api.client.lock.OwnerLabel;
+import io.quorate.api.client.lock.Predecessors;
 import io.quorate.api.proto.lock.LockResponse;
 import io.quorate.api.proto.lock.UnlockResponse;
 import io.quorate.api.proto.mvcc.KeyValue;
@@ -20,9 +14,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.TreeMap;
-import java.util.function.Supplier;
 
 /**
  * Lists and breaks locks. It also takes locks on leases that the caller manages, for which {@link
@@ -30,13 +22,12 @@ import java.util.function.Supplier;
  * clients. Thread-safe. See {@link Client} for blocking and error handling.
  */
 public final class LockClient {
-    /** The TTL that etcd's Lock service uses. */
-    private static final long DEFAULT_TTL_SECONDS = 60;
+    private final KvClient kv;
+    private final CallerLeaseLocks leaseLocks;
 
-    private final Client client;
-
-    LockClient(Client client) {
-        this.client = client;
+    LockClient(KvClient kv, CallerLeaseLocks leaseLocks) {
+        this.kv = kv;
+        this.leaseLocks = leaseLocks;
     }
 
     /**
@@ -49,7 +40,7 @@ public final class LockClient {
      */
     public List<LockInfo> list(String prefix) {
         Map<String, List<LockInfo.Claim>> queues = new TreeMap<>();
-        for (KeyValue kv : client.kv().scan(prefix)) {
+        for (KeyValue kv : this.kv.scan(prefix)) {
             String key = kv.getKey().toStringUtf8();
             int nameEnd = key.lastIndexOf('/');
             if (nameEnd > 0
@@ -83,8 +74,7 @@ public final class LockClient {
      */
     public boolean breakLock(LockInfo seen) {
         LockInfo.Claim holder = seen.holder();
-        return client.kv()
-                .txn()
+        return kv.txn()
                 .when(Ops.createdAt(Keys.of(holder.key()), holder.fencingToken()))
                 .delete(holder.key())
                 .commit()
@@ -113,46 +103,7 @@ public final class LockClient {
      *     meanwhile
      */
     public LockResponse lock(ByteString name, long leaseId) {
-        long lease = leaseOrDefault(client, leaseId);
-        LockKey key = acquire(client, new LockQueue.Id(name, lease, null, null));
-        return LockResponse.newBuilder().setHeader(key.header).setKey(key.name).build();
-    }
-
-    /** Blocks until the caller holds the lock. After a failure, it has left the queue. */
-    static LockKey acquire(Client client, LockQueue.Id id) {
-        Failures.throwIfInterrupted();
-        Supplier<Optional<Throwable>> loss = client.leaseRenewer().lossOf(id.lease());
-        var waiter =
-                new LockWaiter(id.value() == null ? client.ownerLabel() : id.value(), null, null);
-        client.lockTable().enqueue(id, waiter);
-        try {
-            LockKey key = waiter.await(null).orElseThrow();
-            // A lease can outlive the report of its loss, but its holder would get no second
-            // report.
-            Optional<Throwable> reason = loss.get();
-            if (reason.isPresent()) throw Failures.of(reason.get());
-            return key;
-        } catch (StatusRuntimeException e) {
-            waiter.withdraw();
-            boolean keyIsGone = e.getStatus().getCode() == Status.Code.ABORTED;
-            throw keyIsGone && hasEnded(client.rpc(), id.lease())
-                    ? new LeaseNotFoundException()
-                    : e;
-        }
-    }
-
-    private static boolean hasEnded(RpcClient rpc, long lease) {
-        var query = LeaseTimeToLiveRequest.newBuilder().setID(lease).build();
-        var call = rpc.newCall(LeaseGrpc.getLeaseTimeToLiveMethod(), query, RetryPolicy.PERSISTENT);
-        try {
-            return call.execute().getTTL() < 0;
-        } catch (StatusRuntimeException e) {
-            throw Failures.of(e);
-        }
-    }
-
-    static long leaseOrDefault(Client client, long leaseId) {
-        return leaseId != 0 ? leaseId : client.leases().grant(DEFAULT_TTL_SECONDS).getID();
+        return leaseLocks.lock(name, leaseId);
     }
 
     /**
@@ -165,8 +116,6 @@ public final class LockClient {
      *     trying until it is closed
      */
     public UnlockResponse unlock(ByteString key) {
-        ResponseHeader header =
-                Futures.awaitRelease(client.lockTable().release(key, 0), client.rpc());
-        return UnlockResponse.newBuilder().setHeader(header).build();
+        return UnlockResponse.newBuilder().setHeader(leaseLocks.release(key, 0)).build();
     }
 }

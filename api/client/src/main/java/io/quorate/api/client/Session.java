@@ -1,7 +1,9 @@
 package io.quorate.api.client;
 
+import io.quorate.api.client.call.Callbacks;
 import io.quorate.api.client.call.Futures;
 import io.quorate.api.client.lease.LeaseSession;
+import io.quorate.api.client.lock.Locks;
 
 import java.time.Duration;
 import java.util.Optional;
@@ -16,11 +18,13 @@ import java.util.Optional;
  */
 public final class Session implements AutoCloseable {
     private final LeaseSession lease;
-    private final Client client;
+    private final Locks locks;
+    private final Callbacks callbacks;
 
-    Session(LeaseSession lease, Client client) {
+    Session(LeaseSession lease, Locks locks, Callbacks callbacks) {
         this.lease = lease;
-        this.client = client;
+        this.locks = locks;
+        this.callbacks = callbacks;
     }
 
     /** Returns the ID of the lease, for attaching keys to this session. */
@@ -38,7 +42,7 @@ public final class Session implements AutoCloseable {
      * and closing the session is not.
      */
     public void onLoss(Runnable action) {
-        lease.onLoss(reason -> client.callbacks().call(action));
+        lease.onLoss(reason -> callbacks.call(action));
     }
 
     /**
@@ -47,17 +51,17 @@ public final class Session implements AutoCloseable {
      * @throws RequestFailedException also if this session ends first
      */
     public FencedLock lock(String name) {
-        return new LockAttempt(client, lease, name).acquire();
+        return new FencedLock(locks.attempt(name, lease).acquire());
     }
 
     /** Like {@link Client#lock(String, Duration)}, with this session's lease. */
     public FencedLock lock(String name, Duration timeout) {
-        return new LockAttempt(client, lease, name).acquire(timeout);
+        return new FencedLock(locks.attempt(name, lease).acquire(timeout));
     }
 
     /** Like {@link Client#tryLock}, with this session's lease. */
     public Optional<FencedLock> tryLock(String name, Duration timeout) {
-        return new LockAttempt(client, lease, name).tryAcquire(timeout);
+        return locks.attempt(name, lease).tryAcquire(timeout).map(FencedLock::new);
     }
 
     /**

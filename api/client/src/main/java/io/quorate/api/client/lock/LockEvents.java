@@ -1,22 +1,31 @@
-package io.quorate.api.client;
+package io.quorate.api.client.lock;
 
 import io.grpc.Status;
+import io.quorate.api.client.LeaseNotFoundException;
+import io.quorate.api.client.LockStatistics;
+import io.quorate.api.client.SessionLoss;
+import io.quorate.api.client.call.Callbacks;
 import io.quorate.api.client.rpc.RpcClient;
 import io.quorate.api.common.LogLimiter;
+
+import org.jspecify.annotations.Nullable;
 
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/** Counts a client's waits and losses, and reports the losses. Thread-safe; never blocks. */
-final class LockEvents {
+/** Counts a client's locks, waits and losses, and reports the losses. Thread-safe; never blocks. */
+public final class LockEvents {
     private final RpcClient rpc;
-    private final Consumer<Runnable> listenerRunner;
+    private final Callbacks callbacks;
     private final List<Consumer<SessionLoss>> listeners = new CopyOnWriteArrayList<>();
+    private final Map<String, HeldLock> heldByName = new ConcurrentHashMap<>();
     private final LogLimiter logLimiter = LogLimiter.forWarningsUnderLoad();
     private final AtomicLong waiting = new AtomicLong();
     private final AtomicLong waits = new AtomicLong();
@@ -27,12 +36,12 @@ final class LockEvents {
     private final AtomicLong lostLocks = new AtomicLong();
     private final AtomicLong lostSessions = new AtomicLong();
 
-    LockEvents(RpcClient rpc, Consumer<Runnable> listenerRunner) {
+    public LockEvents(RpcClient rpc, Callbacks callbacks) {
         this.rpc = rpc;
-        this.listenerRunner = listenerRunner;
+        this.callbacks = callbacks;
     }
 
-    void addListener(Consumer<SessionLoss> listener) {
+    public void addListener(Consumer<SessionLoss> listener) {
         listeners.add(listener);
     }
 
@@ -48,6 +57,23 @@ final class LockEvents {
         waiting.decrementAndGet();
     }
 
+    void onAcquired(HeldLock lock) {
+        heldByName.put(lock.name(), lock);
+    }
+
+    void onNoLongerHeld(HeldLock lock) {
+        heldByName.remove(lock.name(), lock);
+    }
+
+    @Nullable HeldLock holderOf(String name) {
+        return heldByName.get(name);
+    }
+
+    /** Runs a listener of the application on a dedicated thread. */
+    void callListener(Runnable listener) {
+        callbacks.call(listener);
+    }
+
     /**
      * Ignores what the application has closed itself. A lost session has one line for all its
      * locks.
@@ -60,7 +86,7 @@ final class LockEvents {
         }
     }
 
-    void onSessionLost(SessionLoss loss, String purpose) {
+    public void onSessionLost(SessionLoss loss, String purpose) {
         if (loss.cause().getStatus().getCode() == Status.Code.CANCELLED) return;
         lostSessions.incrementAndGet();
         String message =
@@ -68,7 +94,7 @@ final class LockEvents {
                         .formatted(loss.leaseId(), purpose, describe(loss.cause()));
         if (loss.isShared()) rpc.log(System.Logger.Level.WARNING, message);
         else warnSometimes(() -> message);
-        listeners.forEach(listener -> listenerRunner.accept(() -> listener.accept(loss)));
+        listeners.forEach(listener -> callbacks.call(() -> listener.accept(loss)));
     }
 
     private static String describe(Throwable reason) {
@@ -92,9 +118,9 @@ final class LockEvents {
                                                         + " earlier losses were not logged)")));
     }
 
-    LockStatistics statistics(long held) {
+    public LockStatistics statistics() {
         return new LockStatistics(
-                held,
+                heldByName.size(),
                 waiting.get(),
                 waits.get(),
                 Duration.of(waitMicros.get(), ChronoUnit.MICROS),

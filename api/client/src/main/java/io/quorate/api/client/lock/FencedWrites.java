@@ -1,5 +1,6 @@
-package io.quorate.api.client;
+package io.quorate.api.client.lock;
 
+import io.quorate.api.client.OutcomeUnknownException;
 import io.quorate.api.client.call.Ops;
 import io.quorate.api.client.rpc.Statuses;
 import io.quorate.api.proto.PutRequest;
@@ -10,6 +11,7 @@ import io.quorate.api.proto.mvcc.KeyValue;
 
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
 
 /**
  * Commits the transactions of a lock's holder. Each applies only while the lock's key is unchanged.
@@ -19,7 +21,7 @@ import java.util.concurrent.atomic.AtomicLong;
  * writes the lock's key, after which the earlier one no longer applies.
  */
 final class FencedWrites {
-    private final KvClient kv;
+    private final Function<TxnRequest, TxnResponse> committer;
     private final LockKey key;
 
     /** The latest known revision of the key. */
@@ -28,8 +30,8 @@ final class FencedWrites {
     /** The latest revision of the key that an unanswered transaction expects. */
     private final AtomicLong unansweredRevision = new AtomicLong();
 
-    FencedWrites(KvClient kv, LockKey key) {
-        this.kv = kv;
+    FencedWrites(Function<TxnRequest, TxnResponse> committer, LockKey key) {
+        this.committer = committer;
         this.key = key;
         this.modRevision = new AtomicLong(key.modRevision);
     }
@@ -68,7 +70,7 @@ final class FencedWrites {
 
     private TxnResponse send(TxnRequest fenced, long expected) {
         try {
-            return kv.txn(fenced);
+            return committer.apply(fenced);
         } catch (OutcomeUnknownException e) {
             if (!Statuses.isSettled(e.getStatus())) {
                 unansweredRevision.accumulateAndGet(expected, Math::max);

@@ -1,10 +1,11 @@
-package io.quorate.api.client;
+package io.quorate.api.client.lock;
 
 import static java.util.Objects.requireNonNull;
 
 import com.google.protobuf.ByteString;
 
 import io.grpc.Deadline;
+import io.quorate.api.client.RequestFailedException;
 import io.quorate.api.client.call.Futures;
 
 import org.jspecify.annotations.Nullable;

@@ -1,4 +1,4 @@
-package io.quorate.api.client;
+package io.quorate.api.client.lock;
 
 import static io.quorate.api.client.rpc.ClientPolicy.Rule.GUARDS_LOCKS;
 

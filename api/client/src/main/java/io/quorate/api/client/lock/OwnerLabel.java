@@ -1,7 +1,9 @@
-package io.quorate.api.client;
+package io.quorate.api.client.lock;
 
 import com.google.protobuf.ByteString;
 
+import io.quorate.api.client.Keys;
+import io.quorate.api.client.LockInfo;
 import io.quorate.api.proto.mvcc.KeyValue;
 
 import java.time.Instant;
@@ -12,7 +14,7 @@ import java.util.Optional;
  * The value of a lock's key, such as {@code owner=4711@app-1 requested=2027-01-06T05:40:12Z}. It is
  * only for people: no decision about a lock depends on it. Thread-safe.
  */
-final class OwnerLabel {
+public final class OwnerLabel {
     private static final String OWNER = "owner=";
     private static final String REQUESTED = " requested=";
 
@@ -23,7 +25,7 @@ final class OwnerLabel {
     /** The locks of one second share their value. */
     private volatile Formatted latest = new Formatted(0, ByteString.EMPTY);
 
-    OwnerLabel(String owner) {
+    public OwnerLabel(String owner) {
         this.owner = owner;
     }
 
@@ -42,7 +44,7 @@ final class OwnerLabel {
     }
 
     /** Describes a key of a queue. Any other value, such as a candidate's, counts as the owner. */
-    static LockInfo.Claim parse(KeyValue kv) {
+    public static LockInfo.Claim parse(KeyValue kv) {
         String text = kv.getValue().toStringUtf8();
         int ownerEnd = text.startsWith(OWNER) ? text.lastIndexOf(REQUESTED) : -1;
         Optional<Instant> time =

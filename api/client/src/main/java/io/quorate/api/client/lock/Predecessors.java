@@ -1,7 +1,8 @@
-package io.quorate.api.client;
+package io.quorate.api.client.lock;
 
 import com.google.protobuf.ByteString;
 
+import io.quorate.api.client.Keys;
 import io.quorate.api.client.call.Ops;
 import io.quorate.api.proto.RangeRequest;
 import io.quorate.api.proto.RangeResponse;
@@ -21,7 +22,7 @@ import java.util.regex.Pattern;
  * order. The pages may have different revisions, because no key is ever inserted ahead of an
  * existing one. Not thread-safe.
  */
-final class Predecessors {
+public final class Predecessors {
     private static final int PAGE_KEYS = 64;
     private static final Pattern SUFFIX = Pattern.compile("(-[0-9]+)?");
 
@@ -40,14 +41,14 @@ final class Predecessors {
      * @param countsAnyKey whether to follow etcd's rule that every key under the prefix is part of
      *     the queue, including data and the keys of the lock {@code NAME/OTHER}
      */
-    Predecessors(ByteString prefix, boolean countsAnyKey) {
+    public Predecessors(ByteString prefix, boolean countsAnyKey) {
         this.prefix = prefix;
         this.countsAnyKey = countsAnyKey;
         this.pageStart = prefix;
     }
 
     /** Returns whether a key is {@code PREFIX + LEASE}, with or without this client's suffix. */
-    static boolean isQueueKey(ByteString prefix, KeyValue kv) {
+    public static boolean isQueueKey(ByteString prefix, KeyValue kv) {
         String expected = Long.toString(kv.getLease(), 16);
         String actual = kv.getKey().substring(prefix.size()).toStringUtf8();
         return kv.getLease() != 0

@@ -1,8 +1,9 @@
-package io.quorate.api.client;
+package io.quorate.api.client.lock;
 
 import com.google.protobuf.ByteString;
 
 import io.grpc.Status;
+import io.quorate.api.client.RequestFailedException;
 import io.quorate.api.client.call.Ops;
 import io.quorate.api.client.lease.LeaseSession;
 import io.quorate.api.client.rpc.RetryingUnaryCall;

@@ -1,4 +1,4 @@
-package io.quorate.api.client;
+package io.quorate.api.client.lock;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -6,11 +6,15 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.google.protobuf.ByteString;
 
 import io.grpc.Deadline;
-import io.quorate.api.client.SimulatedMember.Weakening;
+import io.quorate.api.client.Keys;
+import io.quorate.api.client.LeaseKeepAlive;
 import io.quorate.api.client.call.Ops;
-import io.quorate.api.client.internal.Clients;
+import io.quorate.api.client.lease.LeaseRenewer;
 import io.quorate.api.client.lease.LeaseSession;
+import io.quorate.api.client.lock.SimulatedMember.Weakening;
+import io.quorate.api.client.rpc.RpcClient;
 import io.quorate.api.client.rpc.SimulatedThreads;
+import io.quorate.api.client.watch.KeyMonitor;
 import io.quorate.api.proto.LeaseGrantResponse;
 import io.quorate.api.proto.TxnRequest;
 import io.quorate.api.proto.mvcc.KeyValue;
@@ -136,7 +140,8 @@ final class LockSimulationTest {
         }
 
         private final class Process {
-            private final Client client = Clients.over(threads.connect(member.open()));
+            private final RpcClient rpc = threads.connect(member.open());
+            private final LockTable table = new LockTable(rpc, new KeyMonitor(rpc));
             private final LockQueue.Id queue;
             private int arrivals;
             private int lastServed;
@@ -145,8 +150,8 @@ final class LockSimulationTest {
                 var grant = LeaseGrantResponse.newBuilder().setID(lease).setTTL(60).build();
                 var session =
                         new LeaseSession(
-                                client.rpc(),
-                                client.leaseRenewer(),
+                                rpc,
+                                new LeaseRenewer(rpc),
                                 grant,
                                 onRenewal -> new LastingLease(lease, new CompletableFuture<>()));
                 queue =
@@ -164,7 +169,7 @@ final class LockSimulationTest {
                 int number = ++arrivals;
                 Deadline noWait = random.nextInt(6) == 0 ? Deadline.after(-1, TimeUnit.DAYS) : null;
                 var waiter = new LockWaiter(ByteString.EMPTY, noWait, null);
-                client.lockTable().enqueue(queue, waiter);
+                table.enqueue(queue, waiter);
                 if (random.nextInt(6) == 0) within(100, () -> waiter.turn.cancel(false));
                 var unused =
                         waiter.turn.whenComplete((key, failure) -> {

@@ -1,4 +1,4 @@
-package io.quorate.api.client;
+package io.quorate.api.client.lock;
 
 import io.grpc.Deadline;
 import io.grpc.Status;

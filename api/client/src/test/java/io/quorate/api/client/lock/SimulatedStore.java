@@ -1,4 +1,4 @@
-package io.quorate.api.client;
+package io.quorate.api.client.lock;
 
 import com.google.protobuf.ByteString;
 

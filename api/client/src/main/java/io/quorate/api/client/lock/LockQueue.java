@@ -1,4 +1,4 @@
-package io.quorate.api.client;
+package io.quorate.api.client.lock;
 
 import static io.quorate.api.client.rpc.ClientPolicy.Rule.GUARDS_LOCKS;
 
@@ -7,6 +7,9 @@ import static java.util.Objects.requireNonNull;
 import com.google.protobuf.ByteString;
 
 import io.grpc.StatusRuntimeException;
+import io.quorate.api.client.Keys;
+import io.quorate.api.client.LeaseNotFoundException;
+import io.quorate.api.client.RequestFailedException;
 import io.quorate.api.client.call.Failures;
 import io.quorate.api.client.call.History;
 import io.quorate.api.client.call.Ops;

@@ -1,9 +1,11 @@
-package io.quorate.api.client;
+package io.quorate.api.client.lock;
 
 import com.google.protobuf.ByteString;
 
 import io.grpc.Deadline;
 import io.grpc.Status;
+import io.quorate.api.client.Keys;
+import io.quorate.api.client.RequestFailedException;
 import io.quorate.api.client.call.Futures;
 import io.quorate.api.client.lease.LeaseSession;
 import io.quorate.api.client.rpc.RpcClient;
@@ -32,7 +34,7 @@ import java.util.concurrent.atomic.AtomicInteger;
  * the release. The name then stays reserved for {@link #LATE_WRITE_WINDOW}, and the key is deleted
  * if it reappears. Only liveness depends on that window.
  */
-final class LockTable {
+public final class LockTable {
     /** The limit on the waiters and the keys together. */
     static final int MAX_ENTRIES = 250_000;
 
@@ -51,7 +53,7 @@ final class LockTable {
 
     private volatile boolean closed;
 
-    LockTable(RpcClient rpc, KeyMonitor monitor) {
+    public LockTable(RpcClient rpc, KeyMonitor monitor) {
         this.rpc = rpc;
         this.monitor = monitor;
         this.watches = SharedWatchStream.forLocks(rpc);

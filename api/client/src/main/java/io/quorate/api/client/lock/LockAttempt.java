@@ -1,10 +1,13 @@
-package io.quorate.api.client;
+package io.quorate.api.client.lock;
 
-import static java.util.Objects.requireNonNull;
-
+import io.quorate.api.client.Client;
 import com.google.protobuf.ByteString;
 
 import io.grpc.Deadline;
+import io.quorate.api.client.FencedLock;
+import io.quorate.api.client.Keys;
+import io.quorate.api.client.LockTimeoutException;
+import io.quorate.api.client.RequestFailedException;
 import io.quorate.api.client.call.Failures;
 import io.quorate.api.client.call.Futures;
 import io.quorate.api.client.lease.LeaseSession;
@@ -21,11 +24,11 @@ import java.util.concurrent.CompletableFuture;
  * One wait for a {@link FencedLock}. It queues again if it loses the shared session. Not
  * thread-safe.
  */
-final class LockAttempt {
+public final class LockAttempt {
     /** Lets a short timeout acquire a free lock, which takes a round trip and a write to disk. */
     private static final Duration MIN_RESPONSE_WAIT = Duration.ofSeconds(1);
 
-    private final Client client;
+    private final Locks locks;
     private final @Nullable LeaseSession ownSession;
     private final String name;
     private final ByteString label;
@@ -39,22 +42,16 @@ final class LockAttempt {
      *
      * @param ownSession null for the client's shared session, which is replaced when it is lost
      */
-    LockAttempt(Client client, @Nullable LeaseSession ownSession, String name) {
-        this.client = client;
+    LockAttempt(Locks locks, @Nullable LeaseSession ownSession, String name) {
+        this.locks = locks;
         this.ownSession = ownSession;
-        this.name = checkName(name);
-        this.label = client.ownerLabel();
+        this.name = Locks.checkName(name);
+        this.label = locks.ownerLabel();
     }
 
-    static String checkName(String name) {
-        if (requireNonNull(name, "name").isEmpty()) {
-            throw new IllegalArgumentException("the name must not be empty");
-        }
-        return name;
-    }
-
-    FencedLock acquire() {
-        FencedLock held = client.acquiredLocks().get(name);
+    /** See {@link Client#lock(String)}. */
+    public HeldLock acquire() {
+        HeldLock held = locks.events.holderOf(name);
         if (held != null && held.isHeldBy(Thread.currentThread())) {
             throw new IllegalStateException(
                     "this thread holds the lock \""
@@ -64,36 +61,38 @@ final class LockAttempt {
         return await().orElseThrow();
     }
 
-    FencedLock acquire(Duration timeout) {
+    /** See {@link Client#lock(String, Duration)}. */
+    public HeldLock acquire(Duration timeout) {
         return tryAcquire(timeout)
-                .orElseThrow(() ->
-                        new LockTimeoutException(name, timeout, client.rpc().timeoutStatus()));
+                .orElseThrow(
+                        () -> new LockTimeoutException(name, timeout, locks.rpc.timeoutStatus()));
     }
 
-    Optional<FencedLock> tryAcquire(Duration timeout) {
+    /** See {@link Client#tryLock}. */
+    public Optional<HeldLock> tryAcquire(Duration timeout) {
         turnDeadline = Futures.deadlineAfter(timeout);
         responseDeadline =
                 Futures.deadlineAfter(
                         timeout.isPositive()
                                 ? Collections.max(List.of(timeout, MIN_RESPONSE_WAIT))
-                                : client.config().connectTimeout());
+                                : locks.rpc.config().connectTimeout());
         return await();
     }
 
-    private Optional<FencedLock> await() {
-        long startNanos = client.lockEvents().onWaitStarted();
+    private Optional<HeldLock> await() {
+        long startNanos = locks.events.onWaitStarted();
         try {
             return queueUntilDecided();
         } finally {
-            client.lockEvents().onWaitEnded(startNanos);
+            locks.events.onWaitEnded(startNanos);
         }
     }
 
-    private Optional<FencedLock> queueUntilDecided() {
+    private Optional<HeldLock> queueUntilDecided() {
         while (responseDeadline == null || !responseDeadline.isExpired()) {
             LeaseSession session = ownSession;
             if (session == null) {
-                CompletableFuture<LeaseSession> shared = client.sessions().shared();
+                CompletableFuture<LeaseSession> shared = locks.sessions.shared();
                 if (!Futures.awaitDone(shared, responseDeadline)) break;
                 session = Futures.resultOf(shared);
             }
@@ -103,7 +102,7 @@ final class LockAttempt {
                 boolean mayQueueAgain =
                         ownSession == null
                                 && !session.isAlive()
-                                && !client.rpc().isClosing()
+                                && !locks.rpc.isClosing()
                                 && !Thread.currentThread().isInterrupted();
                 if (!mayQueueAgain) throw e;
             }
@@ -111,18 +110,18 @@ final class LockAttempt {
         return Optional.empty();
     }
 
-    private Optional<FencedLock> queue(LeaseSession session) {
+    private Optional<HeldLock> queue(LeaseSession session) {
         Failures.throwIfInterrupted();
         if (!session.isAlive()) throw session.endReason();
         var waiter = new LockWaiter(label, turnDeadline, null);
-        client.lockTable()
-                .enqueue(new LockQueue.Id(Keys.of(name), session.id(), null, session), waiter);
-        Optional<FencedLock> lock = Optional.empty();
+        locks.table.enqueue(new LockQueue.Id(Keys.of(name), session.id(), null, session), waiter);
+        Optional<HeldLock> lock = Optional.empty();
         try {
             lock =
                     waiter.await(responseDeadline)
                             .map(key ->
-                                    FencedLock.acquired(client, name, key, Thread.currentThread()));
+                                    HeldLock.acquired(
+                                            locks, name, session, key, Thread.currentThread()));
             return lock;
         } finally {
             if (lock.isEmpty()) waiter.withdraw();
