@@ -38,14 +38,14 @@ public final class CallerLeaseLocks {
     /** See {@link LockClient#lock}. */
     public LockResponse lock(ByteString name, long leaseId) {
         long lease = leaseOrDefault(leaseId);
-        LockKey key = acquire(new LockQueue.Id(name, lease, null, null));
+        LockKey key = acquire(new LockQueue.Id(name, null, new LockPolicy.CallerLease(lease)));
         return LockResponse.newBuilder().setHeader(key.header).setKey(key.name).build();
     }
 
     /** See {@link ElectionClient#campaign}. */
     public CampaignResponse campaign(ByteString name, long leaseId, ByteString value) {
         long lease = leaseOrDefault(leaseId);
-        LockKey key = acquire(new LockQueue.Id(name, lease, value, null));
+        LockKey key = acquire(new LockQueue.Id(name, value, new LockPolicy.CallerLease(lease)));
         return CampaignResponse.newBuilder()
                 .setHeader(key.header)
                 .setLeader(

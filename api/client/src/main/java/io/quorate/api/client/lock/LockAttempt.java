@@ -114,7 +114,7 @@ public final class LockAttempt {
         Failures.throwIfInterrupted();
         if (!session.isAlive()) throw session.endReason();
         var waiter = new LockWaiter(label, turnDeadline, null);
-        locks.table.enqueue(new LockQueue.Id(Keys.of(name), session.id(), null, session), waiter);
+        locks.table.enqueue(new LockQueue.Id(Keys.of(name), null, new LockPolicy.SessionLease(session)), waiter);
         Optional<HeldLock> lock = Optional.empty();
         try {
             lock =

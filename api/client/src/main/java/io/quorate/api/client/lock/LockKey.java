@@ -51,16 +51,15 @@ final class LockKey {
     volatile boolean mayBeDeleted;
 
     LockKey(LockQueue queue, ByteString name, ByteString value) {
-        LeaseSession session = queue.id().session();
+        LockPolicy policy = queue.id().policy();
         this.queue = queue;
         this.name = name;
         this.value = value;
-        this.predecessors = new Predecessors(queue.prefix(), session == null);
-        this.revivedRevision = session == null ? 0 : session.highestRevision();
+        this.predecessors = new Predecessors(queue.prefix(), policy.waitsForAnyKey());
+        this.revivedRevision = policy.revivedRevision();
     }
 
     RequestOp put() {
-
         return Ops.write(
                 PutRequest.newBuilder().setKey(name).setValue(value).setLease(queue.id().lease()));
     }
@@ -79,8 +78,7 @@ final class LockKey {
 
     /** Returns whether the key's lease is known to be no longer renewed. */
     boolean expiresByItself() {
-        LeaseSession session = queue.id().session();
-        return session != null && !session.isAlive();
+        return queue.id().policy().hasLeaseEnded();
     }
 
     /** Returns whether a key that was read is still this one, with its lease. */

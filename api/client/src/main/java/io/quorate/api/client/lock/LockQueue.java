@@ -76,14 +76,12 @@ final class LockQueue {
      * What the callers of a queue have in common.
      *
      * @param value that of a candidate, which its key must have; null for a lock
-     * @param session that of the lease. Null for a lease that the caller manages, which selects
-     *     etcd's rules: any existing key of the lease is adopted, and any key is waited for
      */
-    record Id(
-            ByteString name,
-            long lease,
-            @Nullable ByteString value,
-            @Nullable LeaseSession session) {}
+    record Id(ByteString name, @Nullable ByteString value, LockPolicy policy) {
+        long lease() {
+            return policy.lease();
+        }
+    }
 
     private enum State {
         IDLE,
@@ -139,7 +137,7 @@ final class LockQueue {
     /** Why the queue will never grant the lock again. */
     private @Nullable Throwable failure;
 
-    private volatile @Nullable Runnable leaveSession;
+    private volatile @Nullable Runnable leaveLease;
     private volatile boolean isRetired;
 
     LockQueue(LockTable table, Id id) {
@@ -162,7 +160,7 @@ final class LockQueue {
     boolean add(LockWaiter waiter) {
         update(() -> {
             if (isRetired) return;
-            if (lastTicket == 0 && id.session() != null) effects.add(this::followSession);
+            if (lastTicket == 0) effects.add(this::followLease);
             waiter.queue = this;
             waiter.ticket = ++lastTicket;
             waiters.add(waiter);
@@ -170,9 +168,9 @@ final class LockQueue {
         return waiter.queue == this;
     }
 
-    private void followSession() {
-        Runnable leave = requireNonNull(id.session()).whenEnded(this::fail);
-        leaveSession = leave;
+    private void followLease() {
+        Runnable leave = id.policy().whenLeaseEnds(this::fail);
+        leaveLease = leave;
         if (isRetired) leave.run();
     }
 
@@ -496,8 +494,8 @@ final class LockQueue {
         RequestFailedException reason = key().deletedException();
         if (state == State.HELD) {
             reportLoss(reason);
-            if (id.session() == null) table.onHolderNotTold(key().name);
-        } else if (id.session() == null && !waiters.isEmpty()) {
+            if (!id.policy().handlesLostKeys()) table.onHolderNotTold(key().name);
+        } else if (!id.policy().handlesLostKeys() && !waiters.isEmpty()) {
             failWaiter(waiters.getFirst(), reason);
         }
         deleteKey();
@@ -510,9 +508,8 @@ final class LockQueue {
 
     private void onRequestFailed(Throwable cause) {
         StatusRuntimeException reason = Failures.of(cause);
-        LeaseSession session = id.session();
-        if (reason instanceof LeaseNotFoundException && session != null) {
-            effects.add(() -> session.end(reason));
+        if (reason instanceof LeaseNotFoundException gone) {
+            effects.add(() -> id.policy().onLeaseNotFound(gone));
         }
         // The present waiters of an abandoned request have arrived later, and get a new one.
         if (!isRequestAbandoned) failWaiters(reason);
@@ -565,7 +562,7 @@ final class LockQueue {
         isRetired = true;
         stopWatch();
         table.onRetired(this);
-        Runnable leave = leaveSession;
+        Runnable leave = leaveLease;
         if (leave != null) leave.run();
     }
 

@@ -168,18 +168,17 @@ public final class LockTable {
     }
 
     private void deleteLateWrites(LockKey key, Deadline window) {
-        LeaseSession session = key.queue.id().session();
         KeyMonitor.Check check = monitor.newCheck(key.name, 0);
         CompletableFuture<Optional<KeyValue>> reappeared = check.start();
         Runnable stop = () -> reappeared.complete(Optional.empty());
         Future<?> timer = rpc.schedule(stop, window.timeRemaining(TimeUnit.NANOSECONDS));
-        Runnable leaveSession =
-                session == null ? () -> {} : session.whenEnded(reason -> stop.run());
+        Runnable leaveLease =
+                key.queue.id().policy().whenLeaseEnds(reason -> stop.run());
         var unused =
                 reappeared.whenComplete((found, denied) -> {
                     check.cancel();
                     timer.cancel(false);
-                    leaveSession.run();
+                    leaveLease.run();
                     if (denied != null || found.isEmpty()) {
                         keys.remove(key.name);
                         return;

@@ -38,8 +38,7 @@ public final class Predecessors {
     /**
      * Starts at the first page.
      *
-     * @param countsAnyKey whether to follow etcd's rule that every key under the prefix is part of
-     *     the queue, including data and the keys of the lock {@code NAME/OTHER}
+     * @param countsAnyKey see {@link LockPolicy#waitsForAnyKey}
      */
     public Predecessors(ByteString prefix, boolean countsAnyKey) {
         this.prefix = prefix;

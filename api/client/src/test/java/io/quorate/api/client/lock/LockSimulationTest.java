@@ -156,8 +156,8 @@ final class LockSimulationTest {
                                 onRenewal -> new LastingLease(lease, new CompletableFuture<>()));
                 queue =
                         random.nextInt(4) == 0
-                                ? new LockQueue.Id(Keys.of("lock"), lease, null, null)
-                                : new LockQueue.Id(Keys.of("lock"), lease, null, session);
+                                ? new LockQueue.Id(Keys.of("lock"), null, new LockPolicy.CallerLease(lease))
+                                : new LockQueue.Id(Keys.of("lock"), null, new LockPolicy.SessionLease(session));
             }
 
             void start() {
