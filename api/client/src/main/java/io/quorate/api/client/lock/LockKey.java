@@ -17,8 +17,25 @@ import java.util.concurrent.CompletableFuture;
 /**
  * One key of a {@link LockQueue}, from its reservation until it is gone. Its queue changes it,
  * under the queue's monitor. The stages of its futures must not block.
+ *
+ * <pre>
+ * presence   event                                              next presence
+ * ABSENT     a write has created the key, or may have           PRESENT
+ * PRESENT    the key is found to be deleted                     ABSENT
+ *            a hand-over that deletes the key is not answered   RELEASED_IN_DOUBT
+ * </pre>
  */
 final class LockKey {
+    /** What the client knows about the key in the cluster. */
+    enum Presence {
+        /** The key does not exist, so a release needs no request. */
+        ABSENT,
+        /** The key may exist. If a release finds it missing, someone else has deleted it. */
+        PRESENT,
+        /** The key may exist. If a release finds it missing, the hand-over may have deleted it. */
+        RELEASED_IN_DOUBT
+    }
+
     final LockQueue queue;
     final ByteString name;
     private final ByteString value;
@@ -41,14 +58,10 @@ final class LockKey {
     /** Of the latest response that has shown the key's place in the queue. */
     volatile ResponseHeader header = ResponseHeader.getDefaultInstance();
 
-    /** Whether the key exists, or a request whose outcome is unknown may have created it. */
-    volatile boolean mayExist;
+    private volatile Presence presence = Presence.ABSENT;
 
-    /** Whether such a request can still create the key after its deletion. */
-    volatile boolean mayReappear;
-
-    /** Whether such a request may have deleted the key. */
-    volatile boolean mayBeDeleted;
+    /** Whether an unanswered write can still create the key, even after its deletion. */
+    private volatile boolean hasPendingWrite;
 
     LockKey(LockQueue queue, ByteString name, ByteString value) {
         LockPolicy policy = queue.id().policy();
@@ -66,14 +79,34 @@ final class LockKey {
 
     /** Records what a completed call that writes the key may have done without showing it. */
     void onWriteEnded(RetryingUnaryCall<?, ?> call, boolean failed) {
-        mayExist = mayExist || (failed ? call.mayHaveBeenApplied() : call.hasLostAttempt());
-        mayReappear = mayReappear || call.mayBeAppliedLater();
+        if (failed ? call.mayHaveBeenApplied() : call.hasLostAttempt()) onPossiblyCreated();
+        if (call.mayBeAppliedLater()) hasPendingWrite = true;
+    }
+
+    void onPossiblyCreated() {
+        presence = Presence.PRESENT;
     }
 
     void onCreated(long createdAt, long modifiedAt) {
         createRevision = createdAt;
         modRevision = modifiedAt;
-        mayExist = true;
+        presence = Presence.PRESENT;
+    }
+
+    void onFoundDeleted() {
+        presence = Presence.ABSENT;
+    }
+
+    void onHandOverUnanswered() {
+        presence = Presence.RELEASED_IN_DOUBT;
+    }
+
+    Presence presence() {
+        return presence;
+    }
+
+    boolean hasPendingWrite() {
+        return hasPendingWrite;
     }
 
     /** Returns whether the key's lease is known to be no longer renewed. */

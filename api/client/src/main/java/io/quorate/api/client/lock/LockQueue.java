@@ -261,7 +261,7 @@ final class LockQueue {
         if (failure == null) failure = reason;
         if (state == State.HELD) reportLoss(reason);
         if (state == State.JOINING && request == null) {
-            key().mayExist = true;
+            key().onPossiblyCreated();
             deleteKey();
         }
         advance();
@@ -336,7 +336,7 @@ final class LockQueue {
                         return;
                     }
                     next.predecessors.load(response.getResponses(0).getResponseRange(), next.name);
-                    if (next.mayExist || next.predecessors.isPageEmpty()) {
+                    if (next.presence() != LockKey.Presence.ABSENT || next.predecessors.isPageEmpty()) {
                         create();
                         return;
                     }
@@ -392,13 +392,15 @@ final class LockQueue {
                         });
                         onCreated(response);
                     } else {
-                        next.mayExist = true;
+                        next.onPossiblyCreated();
                         deleteKey(() -> table.delete(held));
                     }
                 },
                 reason -> {
-                    next.mayExist = call.mayHaveBeenApplied();
-                    if (next.mayExist) held.mayBeDeleted = true;
+                    if (call.mayHaveBeenApplied()) {
+                        next.onPossiblyCreated();
+                        held.onHandOverUnanswered();
+                    }
                     deleteKey(() -> table.delete(held));
                 });
     }
@@ -414,8 +416,12 @@ final class LockQueue {
                     isTimingHandOver = false;
                     LockKey latest = handedOver;
                     if (latest == null || latest.released.isDone()) return;
-                    if (latest == held) effects.add(() -> table.hastenRelease(held));
-                    else timeHandOver(latest);
+                    if (latest == held) {
+                        held.onHandOverUnanswered();
+                        effects.add(() -> table.hastenRelease(held));
+                    } else {
+                        timeHandOver(latest);
+                    }
                 };
         effects.add(() -> {
             var unused =
@@ -490,7 +496,7 @@ final class LockQueue {
 
     /** The waiters of a session get a new key. A caller that manages its lease decides itself. */
     private void onKeyLost(boolean stillExists) {
-        key().mayExist = stillExists;
+        if (!stillExists) key().onFoundDeleted();
         RequestFailedException reason = key().deletedException();
         if (state == State.HELD) {
             reportLoss(reason);

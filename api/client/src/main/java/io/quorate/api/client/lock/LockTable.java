@@ -130,7 +130,6 @@ public final class LockTable {
 
     /** Sends the deletion of a key that an unanswered hand-over deletes too. */
     void hastenRelease(LockKey key) {
-        key.mayBeDeleted = true;
         var deletion = new KeyDeletion(rpc, key.name, key.createRevision, key::expiresByItself);
         var unused = deletion.start();
         var alsoUnused = deletion.answered().thenAccept(key.released::complete);
@@ -138,7 +137,7 @@ public final class LockTable {
 
     /** Deletes a key if it may exist. The future completes once that has ended, and never fails. */
     CompletableFuture<Void> delete(LockKey key) {
-        if (!key.mayExist) {
+        if (key.presence() == LockKey.Presence.ABSENT) {
             onGone(key);
             key.released.complete(key.header);
             return CompletableFuture.completedFuture(null);
@@ -147,7 +146,7 @@ public final class LockTable {
         CompletableFuture<Void> ended =
                 deletion.start()
                         .thenRun(() -> {
-                            if (deletion.wasMissing() && !key.mayBeDeleted) {
+                            if (deletion.wasMissing() && key.presence() == LockKey.Presence.PRESENT) {
                                 key.lost.complete(key.deletedException());
                             }
                             onGone(key);
@@ -163,7 +162,7 @@ public final class LockTable {
 
     /** Ends the reservation of a key that does not exist. */
     void onGone(LockKey key) {
-        if (key.mayReappear) deleteLateWrites(key, Futures.deadlineAfter(LATE_WRITE_WINDOW));
+        if (key.hasPendingWrite()) deleteLateWrites(key, Futures.deadlineAfter(LATE_WRITE_WINDOW));
         else keys.remove(key.name);
     }
 
