@@ -63,12 +63,12 @@ final class LockKey {
     /** Whether an unanswered write can still create the key, even after its deletion. */
     private volatile boolean hasPendingWrite;
 
-    LockKey(LockQueue queue, ByteString name, ByteString value) {
+    LockKey(LockQueue queue, ByteString name, ByteString value, int pageKeys) {
         LockPolicy policy = queue.id().policy();
         this.queue = queue;
         this.name = name;
         this.value = value;
-        this.predecessors = new Predecessors(queue.prefix(), policy.waitsForAnyKey());
+        this.predecessors = new Predecessors(queue.prefix(), policy.waitsForAnyKey(), pageKeys);
         this.revivedRevision = policy.revivedRevision();
     }
 

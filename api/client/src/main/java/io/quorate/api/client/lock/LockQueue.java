@@ -68,8 +68,7 @@ import java.util.function.Supplier;
  * RELEASING  the key is gone                                      IDLE
  * </pre>
  *
- * <p>Thread-safe; never blocks. Each event changes the state under the monitor. Its effects, such
- * as requests and wake-ups, run afterwards.
+ * <p>Thread-safe; never blocks. Each event runs through {@link Transitions}.
  */
 final class LockQueue {
     /**
@@ -92,29 +91,17 @@ final class LockQueue {
         RELEASING
     }
 
-    /** How long an unused queue keeps its watch for the next waiter. */
-    private static final Duration LINGER = Duration.ofSeconds(2);
-
-    private static final Duration HAND_OVER_WAIT = Duration.ofMillis(100);
-
-    /** Further queues depend on the {@link KeyMonitor} alone. */
-    private static final int MAX_WATCHES = 4_096;
-
-    private static final int MAX_EARLY_DELETIONS = 1_024;
-
     private final LockTable table;
     private final Id id;
     private final ByteString prefix;
+    private final Transitions transitions;
 
-    // Guarded by this.
-    private final SequencedSet<LockWaiter> waiters = new LinkedHashSet<>();
-
-    /** The revisions of the deletions that the watch has delivered since the request was sent. */
-    private final Map<ByteString, Long> earlyDeletions = new HashMap<>();
-
-    private List<Runnable> effects = new ArrayList<>();
+    // Guarded by the transitions.
+    private final QueueWaiters waiters;
+    private final QueueWatch watch;
+    private final QueueChecks checks;
+    private final HandOverTimer handOverTimer;
     private State state = State.IDLE;
-    private long lastTicket;
 
     /** Null only in IDLE. */
     private @Nullable LockKey key;
@@ -123,16 +110,6 @@ final class LockQueue {
     private @Nullable RetryingUnaryCall<TxnRequest, TxnResponse> request;
 
     private boolean isRequestAbandoned;
-    private KeyMonitor.@Nullable Check keyCheck;
-    private KeyMonitor.@Nullable Check predecessorCheck;
-    private ByteString checkedPredecessor = ByteString.EMPTY;
-    private @Nullable DeletionWatch watch;
-    private boolean isLingering;
-
-    /** The key that the latest hand-over releases. */
-    private @Nullable LockKey handedOver;
-
-    private boolean isTimingHandOver;
 
     /** Why the queue will never grant the lock again. */
     private @Nullable Throwable failure;
@@ -144,6 +121,11 @@ final class LockQueue {
         this.table = table;
         this.id = id;
         this.prefix = id.name().concat(Keys.of("/"));
+        this.transitions = new Transitions(table.rpc(), this::advance, this::abort);
+        this.waiters = new QueueWaiters(table, transitions);
+        this.watch = new QueueWatch(table, transitions, prefix, this::onDeletions);
+        this.checks = new QueueChecks(table, transitions);
+        this.handOverTimer = new HandOverTimer(table, transitions);
     }
 
     Id id() {
@@ -158,11 +140,10 @@ final class LockQueue {
 
     /** Adds a waiter, or returns false if the table no longer has this queue. */
     boolean add(LockWaiter waiter) {
-        update(() -> {
+        transitions.update(() -> {
             if (isRetired) return;
-            if (lastTicket == 0) effects.add(this::followLease);
+            if (waiters.lastTicket() == 0) transitions.afterwards(this::followLease);
             waiter.queue = this;
-            waiter.ticket = ++lastTicket;
             waiters.add(waiter);
         });
         return waiter.queue == this;
@@ -177,32 +158,34 @@ final class LockQueue {
     /** See {@link LockWaiter#leave}. */
     CompletableFuture<?> remove(LockWaiter waiter) {
         LockKey granted;
-        synchronized (this) {
-            if (waiters.remove(waiter)) table.onWaiterRemoved();
+        synchronized (transitions) {
+            waiters.remove(waiter);
             granted = waiter.grantedKey;
         }
         if (granted != null) {
             release(granted);
             return granted.released;
         }
-        update(() -> {});
+        transitions.update(() -> {});
         return unusedKeyGone();
     }
 
     /** Returns a future for the deletion of the key, which is complete if the key is in use. */
-    synchronized CompletableFuture<?> unusedKeyGone() {
+    CompletableFuture<?> unusedKeyGone() {
+synchronized (transitions) {
         return key == null || state == State.HELD || !waiters.isEmpty()
                 ? CompletableFuture.completedFuture(null)
                 : key.released;
+}
     }
 
     /** Starts to release a key, or returns false if that key does not hold the lock. */
     boolean release(LockKey held) {
         var isHolder = new AtomicBoolean();
-        update(() -> {
+        transitions.update(() -> {
             if (key != held || state != State.HELD) return;
             isHolder.set(true);
-            while (!waiters.isEmpty() && waiters.getFirst().isExpired()) refuse(waiters.getFirst());
+            waiters.refuseExpired(Long.MAX_VALUE);
             if (waiters.isEmpty()) deleteKey();
             else handOver(held);
         });
@@ -214,7 +197,7 @@ final class LockQueue {
      * still be working.
      */
     void fail(Throwable reason) {
-        update(() -> {
+        transitions.update(() -> {
             if (failure == null) failure = reason;
             if (state == State.HELD) reportLoss(reason);
         });
@@ -222,36 +205,10 @@ final class LockQueue {
 
     /** Takes the result of a linearizable read of a key that this queue has created. */
     void onRead(LockKey read, Optional<KeyValue> found) {
-        update(() -> {
-            if (key != read || state == State.JOINING || state == State.RELEASING) return;
-            if (found.filter(read::matches).isPresent()) {
-                read.modRevision = Math.max(read.modRevision, found.get().getModRevision());
-                checkKey(read);
-            } else {
-                onKeyLost(
-                        found.filter(kv -> kv.getCreateRevision() == read.createRevision)
-                                .isPresent());
-            }
-        });
+        transitions.update(() -> onOwnKeyRead(read, found));
     }
 
     // ---- Transitions
-
-    private void update(Runnable event) {
-        List<Runnable> due;
-        synchronized (this) {
-            try {
-                event.run();
-                advance();
-            } catch (RuntimeException | Error e) {
-                abort(e);
-            }
-            if (effects.isEmpty()) return;
-            due = effects;
-            effects = new ArrayList<>();
-        }
-        due.forEach(Runnable::run);
-    }
 
     /**
      * Gives up after a transition has thrown, for example for want of memory. The state may be half
@@ -269,12 +226,12 @@ final class LockQueue {
 
     /** Makes the transitions that follow from the state and the waiters. */
     private void advance() {
-        if (failure != null) failWaiters(failure);
+        if (failure != null) waiters.failAll(failure);
         if (state == State.WAITING && !waiters.isEmpty() && key().predecessors.isPageEmpty()) {
             if (key().predecessors.nextPage()) read(false);
             else grant();
         }
-        if (state == State.WAITING || state == State.HELD) markQueued();
+        if (state == State.WAITING || state == State.HELD) waiters.markQueued();
         boolean isWanted = !waiters.isEmpty();
         switch (state) {
             case IDLE -> {
@@ -287,7 +244,9 @@ final class LockQueue {
             }
             case READING, WAITING -> {
                 if (!isWanted) deleteKey();
-                else if (state == State.WAITING) awaitPredecessors();
+                else if (state == State.WAITING) {
+checks.checkPredecessor(key().predecessors, () -> read(false));
+}
             }
             case HELD, RELEASING -> {}
         }
@@ -298,9 +257,9 @@ final class LockQueue {
     }
 
     private void join() {
-        key = table.reserve(this, waiters.getFirst().value);
+        key = table.reserve(this, waiters.first().value);
         state = State.JOINING;
-        if (waiters.getFirst().isExpired()) createIfFree();
+        if (waiters.first().isExpired()) createIfFree();
         else create();
     }
 
@@ -325,7 +284,7 @@ final class LockQueue {
     /** Takes no place behind another key, because others would mistake that place for a holder. */
     private void createIfFree() {
         LockKey next = key();
-        long lastEarlierTicket = lastTicket;
+        long lastEarlierTicket = waiters.lastTicket();
         Compare isEmpty =
                 Ops.createdAt(prefix, 0).toBuilder().setRangeEnd(Keys.prefixEnd(prefix)).build();
         write(
@@ -341,11 +300,7 @@ final class LockQueue {
                         return;
                     }
                     // The lock may have become free before a later waiter arrived.
-                    while (!waiters.isEmpty()
-                            && waiters.getFirst().ticket <= lastEarlierTicket
-                            && waiters.getFirst().isExpired()) {
-                        refuse(waiters.getFirst());
-                    }
+waiters.refuseExpired(lastEarlierTicket);
                     deleteKey();
                 });
     }
@@ -371,8 +326,8 @@ final class LockQueue {
      * request has no effect once the holder's key is gone.
      */
     private void handOver(LockKey held) {
-        stopChecks();
-        LockKey next = table.reserve(this, waiters.getFirst().value);
+        checks.stop();
+        LockKey next = table.reserve(this, waiters.first().value);
         key = next;
         state = State.JOINING;
         var txn =
@@ -380,13 +335,12 @@ final class LockQueue {
                         .addCompare(Ops.createdAt(held.name, held.createRevision))
                         .addSuccess(0, Ops.deletion(held.name));
         var call = newCall(txn, RetryPolicy.NON_IDEMPOTENT);
-        handedOver = held;
-        if (!isTimingHandOver) timeHandOver(held);
+        handOverTimer.onHandOver(held);
         send(
                 call,
                 response -> {
                     if (response.getSucceeded()) {
-                        effects.add(() -> {
+                        transitions.afterwards(() -> {
                             table.onGone(held);
                             held.released.complete(response.getHeader());
                         });
@@ -403,30 +357,6 @@ final class LockQueue {
                     }
                     deleteKey(() -> table.delete(held));
                 });
-    }
-
-    /**
-     * A hand-over also creates a key, so it can wait behind other work. The release must not, and
-     * is therefore also sent by itself. One timer serves a series of quick hand-overs.
-     */
-    private void timeHandOver(LockKey held) {
-        isTimingHandOver = true;
-        Runnable check =
-                () -> {
-                    isTimingHandOver = false;
-                    LockKey latest = handedOver;
-                    if (latest == null || latest.released.isDone()) return;
-                    if (latest == held) {
-                        held.onHandOverUnanswered();
-                        effects.add(() -> table.hastenRelease(held));
-                    } else {
-                        timeHandOver(latest);
-                    }
-                };
-        effects.add(() -> {
-            var unused =
-                    table.rpc().scheduleTask(true, () -> update(check), HAND_OVER_WAIT.toNanos());
-        });
     }
 
     private void onCreated(TxnResponse response) {
@@ -451,7 +381,7 @@ final class LockQueue {
 
     /** Reads the current page of older keys, at a revision at which the own key exists. */
     private void read(boolean writesValue) {
-        stopChecks();
+        checks.stop();
         state = State.READING;
         LockKey own = key();
         var txn = TxnRequest.newBuilder().addCompare(Ops.createdAt(own.name, own.createRevision));
@@ -472,9 +402,39 @@ final class LockQueue {
         own.header = response.getHeader();
         own.predecessors.load(response.getResponsesList().getLast().getResponseRange(), own.name);
         checkKey(own);
-        earlyDeletions.forEach(this::onDeleted);
-        if (watch == null && state == State.WAITING && !own.predecessors.isPageEmpty()) {
-            startWatch(response.getHeader());
+        watch.replayEarlyDeletions(this::onDeleted);
+        if (state == State.WAITING && !own.predecessors.isPageEmpty()) {
+            watch.start(response.getHeader());
+        }
+    }
+
+    private void checkKey(LockKey own) {
+        checks.checkOwnKey(own, (found, denied) -> {
+            if (denied == null) {
+                onOwnKeyRead(own, found);
+            } else if (key == own) {
+                waiters.failAll(denied);
+                if (state == State.HELD) reportLoss(denied);
+            }
+        });
+    }
+
+    private void onOwnKeyRead(LockKey own, Optional<KeyValue> found) {
+        if (key != own || state == State.JOINING || state == State.RELEASING) return;
+        if (found.filter(own::matches).isPresent()) {
+            own.modRevision = Math.max(own.modRevision, found.get().getModRevision());
+            checkKey(own);
+        } else {
+            onKeyLost(found.filter(kv -> kv.getCreateRevision() == own.createRevision).isPresent());
+        }
+    }
+
+    private void onDeletions(List<Event> events, ResponseHeader header) {
+        if (state == State.WAITING) key().header = header;
+        for (Event event : events) {
+            KeyValue kv = event.getKv();
+            if (request == null) onDeleted(kv.getKey(), kv.getModRevision());
+            else watch.keepEarlyDeletion(kv);
         }
     }
 
@@ -486,12 +446,8 @@ final class LockQueue {
 
     private void grant() {
         state = State.HELD;
-        stopPredecessorCheck();
-        LockWaiter first = waiters.getFirst();
-        first.grantedKey = key();
-        Optional<LockKey> turn = Optional.of(key());
-        if (!first.isQueued && first.onQueued != null) effects.add(first.onQueued);
-        finish(first, () -> first.turn.complete(turn));
+        checks.stopPredecessorCheck();
+        waiters.grant(key());
     }
 
     /** The waiters of a session get a new key. A caller that manages its lease decides itself. */
@@ -502,23 +458,23 @@ final class LockQueue {
             reportLoss(reason);
             if (!id.policy().handlesLostKeys()) table.onHolderNotTold(key().name);
         } else if (!id.policy().handlesLostKeys() && !waiters.isEmpty()) {
-            failWaiter(waiters.getFirst(), reason);
+            waiters.failFirst(reason);
         }
         deleteKey();
     }
 
     private void reportLoss(Throwable reason) {
         LockKey held = key();
-        effects.add(() -> held.lost.complete(reason));
+        transitions.afterwards(() -> held.lost.complete(reason));
     }
 
     private void onRequestFailed(Throwable cause) {
         StatusRuntimeException reason = Failures.of(cause);
         if (reason instanceof LeaseNotFoundException gone) {
-            effects.add(() -> id.policy().onLeaseNotFound(gone));
+            transitions.afterwards(() -> id.policy().onLeaseNotFound(gone));
         }
         // The present waiters of an abandoned request have arrived later, and get a new one.
-        if (!isRequestAbandoned) failWaiters(reason);
+        if (!isRequestAbandoned) waiters.failAll(reason);
         deleteKey();
     }
 
@@ -527,17 +483,17 @@ final class LockQueue {
     }
 
     private void deleteKey(Supplier<CompletableFuture<Void>> firstStep) {
-        stopChecks();
+        checks.stop();
         abandonRequest();
         request = null;
         state = State.RELEASING;
         LockKey old = key();
-        effects.add(() -> {
+        transitions.afterwards(() -> {
             var unused =
                     firstStep
                             .get()
                             .thenCompose(done -> table.delete(old))
-                            .thenRun(() -> update(this::onKeyGone));
+                            .thenRun(() -> transitions.update(this::onKeyGone));
         });
     }
 
@@ -547,64 +503,18 @@ final class LockQueue {
     }
 
     private void linger() {
-        if (watch == null || failure != null) {
-            retire();
-        } else if (!isLingering) {
-            isLingering = true;
-            long ticket = lastTicket;
-            Runnable end =
-                    () -> {
-                        isLingering = false;
-                        if (lastTicket == ticket) stopWatch();
-                    };
-            effects.add(() -> {
-                var unused = table.rpc().scheduleTask(true, () -> update(end), LINGER.toNanos());
-            });
-        }
+        long ticket = waiters.lastTicket();
+        if (watch.isRunning() && failure == null) watch.linger(() -> waiters.lastTicket() == ticket);
+        else retire();
     }
 
     private void retire() {
         if (isRetired) return;
         isRetired = true;
-        stopWatch();
+        watch.stop();
         table.onRetired(this);
         Runnable leave = leaveLease;
         if (leave != null) leave.run();
-    }
-
-    // ---- Waiters
-
-    /** Tells the latest waiters that they are behind a key. */
-    private void markQueued() {
-        List<LockWaiter> latest = new ArrayList<>();
-        for (LockWaiter waiter : waiters.reversed()) {
-            if (waiter.isQueued) break;
-            latest.add(waiter);
-        }
-        for (LockWaiter waiter : latest) {
-            // Set first, so that a waiter whose deadline passes now sees either it or the refusal.
-            waiter.isQueued = true;
-            if (waiter.isExpired()) refuse(waiter);
-            else if (waiter.onQueued != null) effects.add(waiter.onQueued);
-        }
-    }
-
-    private void refuse(LockWaiter waiter) {
-        finish(waiter, () -> waiter.turn.complete(Optional.empty()));
-    }
-
-    private void failWaiter(LockWaiter waiter, Throwable reason) {
-        finish(waiter, () -> waiter.turn.completeExceptionally(reason));
-    }
-
-    private void failWaiters(Throwable reason) {
-        while (!waiters.isEmpty()) failWaiter(waiters.getFirst(), reason);
-    }
-
-    private void finish(LockWaiter waiter, Runnable wakeUp) {
-        waiters.remove(waiter);
-        table.onWaiterRemoved();
-        effects.add(wakeUp);
     }
 
     // ---- Requests
@@ -622,133 +532,18 @@ final class LockQueue {
         request = call;
         isRequestAbandoned = false;
         // The response is linearizable, so it reflects the deletions that have arrived so far.
-        earlyDeletions.clear();
-        effects.add(() -> {
-            var unused =
-                    call.start()
-                            .whenComplete((response, reason) ->
-                                    update(() -> {
-                                        if (request != call) return;
-                                        request = null;
-                                        if (reason == null) onResponse.accept(response);
-                                        else onFailure.accept(reason);
-                                    }));
+        watch.forgetEarlyDeletions();
+        transitions.whenDone(call::start, (response, reason) -> {
+            if (request != call) return;
+            request = null;
+            if (reason == null) onResponse.accept(response);
+            else onFailure.accept(reason);
         });
     }
 
     private void abandonRequest() {
         if (request == null || isRequestAbandoned) return;
         isRequestAbandoned = true;
-        effects.add(request::abandon);
-    }
-
-    // ---- Checks, which guarantee that a change is noticed
-
-    private void checkKey(LockKey own) {
-        // Like etcd's, the tools do not poll their own key.
-        if (!table.rpc().follows(GUARDS_LOCKS)) return;
-        if (keyCheck != null) keyCheck.cancel();
-        KeyMonitor.Check check = table.monitor().newCheck(own.name, own.modRevision);
-        keyCheck = check;
-        effects.add(() -> {
-            var unused =
-                    check.start()
-                            .whenComplete((found, denied) -> {
-                                if (denied == null) onRead(own, found);
-                                else onCheckDenied(own, denied);
-                            });
-        });
-    }
-
-    private void onCheckDenied(LockKey own, Throwable reason) {
-        update(() -> {
-            if (key != own) return;
-            failWaiters(reason);
-            if (state == State.HELD) reportLoss(reason);
-        });
-    }
-
-    private void awaitPredecessors() {
-        if (predecessorCheck != null && key().predecessors.contains(checkedPredecessor)) return;
-        stopPredecessorCheck();
-        KeyValue newest = key().predecessors.newest().orElseThrow();
-        KeyMonitor.Check check = table.monitor().newCheck(newest.getKey(), newest.getModRevision());
-        predecessorCheck = check;
-        checkedPredecessor = newest.getKey();
-        effects.add(() -> {
-            var unused =
-                    check.start()
-                            .whenComplete((found, denied) ->
-                                    update(() -> {
-                                        if (predecessorCheck == check) read(false);
-                                    }));
-        });
-    }
-
-    private void stopPredecessorCheck() {
-        if (predecessorCheck != null) predecessorCheck.cancel();
-        predecessorCheck = null;
-    }
-
-    private void stopChecks() {
-        stopPredecessorCheck();
-        if (keyCheck != null) keyCheck.cancel();
-        keyCheck = null;
-    }
-
-    // ---- The watch, which makes it fast
-
-    private void startWatch(ResponseHeader read) {
-        if (table.watches().size() >= MAX_WATCHES) return;
-        var started = new DeletionWatch(read);
-        watch = started;
-        effects.add(started::start);
-    }
-
-    private void stopWatch() {
-        if (watch != null) effects.add(watch.subscription::cancel);
-        watch = null;
-    }
-
-    /** Delivers every deletion under the prefix after a read, without a gap. */
-    private final class DeletionWatch implements SharedWatchStream.Listener {
-        final SharedWatchStream.Subscription subscription;
-
-        DeletionWatch(ResponseHeader read) {
-            var history = new History();
-            history.observe(read);
-            WatchCreateRequest deletions =
-                    WatchMessages.prefixRequest(prefix, read.getRevision() + 1).toBuilder()
-                            .addFilters(WatchCreateRequest.FilterType.NOPUT)
-                            .build();
-            subscription = table.watches().newSubscription(deletions, history, this);
-        }
-
-        void start() {
-            var unused =
-                    subscription
-                            .start()
-                            .whenComplete((never, reason) ->
-                                    update(() -> {
-                                        if (watch == this) watch = null;
-                                    }));
-        }
-
-        @Override
-        public void onEvents(List<Event> events, long revision, ResponseHeader header) {
-            update(() -> {
-                if (watch != this) return;
-                if (state == State.WAITING) key().header = header;
-                for (Event event : events) {
-                    KeyValue kv = event.getKv();
-                    if (request == null) onDeleted(kv.getKey(), kv.getModRevision());
-                    else earlyDeletions.put(kv.getKey(), kv.getModRevision());
-                }
-                if (earlyDeletions.size() > MAX_EARLY_DELETIONS) {
-                    earlyDeletions.clear();
-                    stopWatch();
-                }
-            });
-        }
+        transitions.afterwards(request::abandon);
     }
 }

@@ -35,14 +35,11 @@ import java.util.concurrent.atomic.AtomicInteger;
  * if it reappears. Only liveness depends on that window.
  */
 public final class LockTable {
-    /** The limit on the waiters and the keys together. */
-    static final int MAX_ENTRIES = 250_000;
-
-    private static final int MAX_LOST_NAMES = 65_536;
     private static final Duration LATE_WRITE_WINDOW = Duration.ofHours(1);
 
     private final RpcClient rpc;
     private final KeyMonitor monitor;
+    private final LockLimits limits;
     private final SharedWatchStream watches;
     private final Map<LockQueue.Id, LockQueue> queues = new ConcurrentHashMap<>();
     private final Map<ByteString, LockKey> keys = new ConcurrentHashMap<>();
@@ -53,9 +50,10 @@ public final class LockTable {
 
     private volatile boolean closed;
 
-    public LockTable(RpcClient rpc, KeyMonitor monitor) {
+    public LockTable(RpcClient rpc, KeyMonitor monitor, LockLimits limits) {
         this.rpc = rpc;
         this.monitor = monitor;
+this.limits = limits;
         this.watches = SharedWatchStream.forLocks(rpc);
     }
 
@@ -67,6 +65,10 @@ public final class LockTable {
         return monitor;
     }
 
+    LockLimits limits() {
+return limits;
+}
+
     SharedWatchStream watches() {
         return watches;
     }
@@ -77,12 +79,12 @@ public final class LockTable {
      * @throws RequestFailedException RESOURCE_EXHAUSTED at the limit
      */
     void enqueue(LockQueue.Id id, LockWaiter waiter) {
-        if (waiterCount.incrementAndGet() + keys.size() > MAX_ENTRIES) {
+        if (waiterCount.incrementAndGet() + keys.size() > limits.maxEntries()) {
             waiterCount.decrementAndGet();
             throw new RequestFailedException(
                     Status.RESOURCE_EXHAUSTED.withDescription(
                             "this client has "
-                                    + MAX_ENTRIES
+                                    + limits.maxEntries()
                                     + " locks and waiters; release some, or wait with a timeout"));
         }
         LockQueue queue;
@@ -109,7 +111,7 @@ public final class LockTable {
         for (int i = 0; ; i++) {
             ByteString name = queue.prefix().concat(Keys.of(i == 0 ? lease : lease + "-" + i));
             if (keys.containsKey(name) || isLost(name)) continue;
-            var key = new LockKey(queue, name, value);
+            var key = new LockKey(queue, name, value, limits.pageKeys());
             if (keys.putIfAbsent(name, key) == null) return key;
         }
     }
@@ -117,7 +119,7 @@ public final class LockTable {
     /** Keeps a name from being reused, so that a late unlock cannot release a later holder. */
     synchronized void onHolderNotTold(ByteString name) {
         lostNames.add(name);
-        if (lostNames.size() > MAX_LOST_NAMES) lostNames.removeFirst();
+        if (lostNames.size() > limits.maxLostNames()) lostNames.removeFirst();
     }
 
     private synchronized boolean isLost(ByteString name) {

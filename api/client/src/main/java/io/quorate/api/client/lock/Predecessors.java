@@ -23,11 +23,11 @@ import java.util.regex.Pattern;
  * existing one. Not thread-safe.
  */
 public final class Predecessors {
-    private static final int PAGE_KEYS = 64;
     private static final Pattern SUFFIX = Pattern.compile("(-[0-9]+)?");
 
     private final ByteString prefix;
     private final boolean countsAnyKey;
+    private final int pageKeys;
 
     /** Those of the current page that are not known to be deleted. */
     private final Map<ByteString, KeyValue> remaining = new HashMap<>();
@@ -40,9 +40,10 @@ public final class Predecessors {
      *
      * @param countsAnyKey see {@link LockPolicy#waitsForAnyKey}
      */
-    public Predecessors(ByteString prefix, boolean countsAnyKey) {
+    public Predecessors(ByteString prefix, boolean countsAnyKey, int pageKeys) {
         this.prefix = prefix;
         this.countsAnyKey = countsAnyKey;
+this.pageKeys = pageKeys;
         this.pageStart = prefix;
     }
 
@@ -67,7 +68,7 @@ public final class Predecessors {
                                 .setKey(pageStart)
                                 .setRangeEnd(Keys.prefixEnd(prefix))
                                 .setMaxCreateRevision(maxCreateRevision)
-                                .setLimit(PAGE_KEYS)
+                                .setLimit(pageKeys)
                                 .setKeysOnly(countsAnyKey))
                 .build();
     }

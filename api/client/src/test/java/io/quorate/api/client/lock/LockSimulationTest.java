@@ -141,7 +141,7 @@ final class LockSimulationTest {
 
         private final class Process {
             private final RpcClient rpc = threads.connect(member.open());
-            private final LockTable table = new LockTable(rpc, new KeyMonitor(rpc));
+            private final LockTable table = new LockTable(rpc, new KeyMonitor(rpc), LockLimits.DEFAULTS);
             private final LockQueue.Id queue;
             private int arrivals;
             private int lastServed;
