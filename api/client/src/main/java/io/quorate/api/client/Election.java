@@ -1,5 +1,7 @@
 package io.quorate.api.client;
 
+import io.quorate.api.client.lock.QueueKeys;
+import io.quorate.api.common.LockKeys;
 import static java.util.Objects.requireNonNull;
 
 import com.google.protobuf.ByteString;
@@ -46,8 +48,8 @@ public final class Election implements AutoCloseable {
      */
     public record Leader(String value, long fencingToken) {
         static Optional<Leader> among(String name, Stream<KeyValue> keys) {
-            ByteString prefix = Keys.of(name + "/");
-            return keys.filter(kv -> Predecessors.isQueueKey(prefix, kv))
+            ByteString prefix = QueueKeys.prefixOf(Keys.of(name));
+            return keys.filter(kv -> QueueKeys.isClaim(prefix, kv))
                     .min(Comparator.comparingLong(KeyValue::getCreateRevision))
                     .map(kv -> new Leader(kv.getValue().toStringUtf8(), kv.getCreateRevision()));
         }
@@ -77,7 +79,7 @@ public final class Election implements AutoCloseable {
 
     /** Reads the current leader, which is empty if there is no candidate. */
     public Optional<Leader> leader() {
-        return Leader.among(name, kv.scan(name + "/").stream());
+        return Leader.among(name, kv.scan(name + LockKeys.SEPARATOR).stream());
     }
 
     /**

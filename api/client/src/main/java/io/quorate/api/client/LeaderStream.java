@@ -1,5 +1,6 @@
 package io.quorate.api.client;
 
+import io.quorate.api.client.lock.QueueKeys;
 import com.google.protobuf.ByteString;
 
 import io.quorate.api.client.call.StreamOpener;
@@ -42,7 +43,7 @@ final class LeaderStream implements ResponseStream<LeaderResponse> {
 
     LeaderStream(RpcClient rpc, ByteString name) {
         this.rpc = rpc;
-        this.prefix = name.concat(Keys.of("/"));
+        this.prefix = QueueKeys.prefixOf(name);
         this.watch = load();
     }
 

@@ -1,5 +1,6 @@
 package io.quorate.api.client;
 
+import io.quorate.api.common.LockKeys;
 import com.google.protobuf.ByteString;
 
 import io.quorate.api.client.call.Ops;
@@ -42,10 +43,8 @@ public final class LockClient {
         Map<String, List<LockInfo.Claim>> queues = new TreeMap<>();
         for (KeyValue kv : this.kv.scan(prefix)) {
             String key = kv.getKey().toStringUtf8();
-            int nameEnd = key.lastIndexOf('/');
-            if (nameEnd > 0
-                    && kv.getKey().isValidUtf8()
-                    && Predecessors.isQueueKey(Keys.of(key.substring(0, nameEnd + 1)), kv)) {
+            int nameEnd = LockKeys.claimStart(key, kv.getLease()) - 1;
+            if (nameEnd > 0 && kv.getKey().isValidUtf8()) {
                 queues.computeIfAbsent(key.substring(0, nameEnd), name -> new ArrayList<>())
                         .add(OwnerLabel.parse(kv));
             }

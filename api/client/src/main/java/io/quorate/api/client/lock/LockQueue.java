@@ -120,7 +120,7 @@ final class LockQueue {
     LockQueue(LockTable table, Id id) {
         this.table = table;
         this.id = id;
-        this.prefix = id.name().concat(Keys.of("/"));
+        this.prefix = QueueKeys.prefixOf(id.name());
         this.transitions = new Transitions(table.rpc(), this::advance, this::abort);
         this.waiters = new QueueWaiters(table, transitions);
         this.watch = new QueueWatch(table, transitions, prefix, this::onDeletions);
@@ -285,10 +285,8 @@ checks.checkPredecessor(key().predecessors, () -> read(false));
     private void createIfFree() {
         LockKey next = key();
         long lastEarlierTicket = waiters.lastTicket();
-        Compare isEmpty =
-                Ops.createdAt(prefix, 0).toBuilder().setRangeEnd(Keys.prefixEnd(prefix)).build();
         write(
-                creation(next).setCompare(0, isEmpty).addFailure(next.predecessors.readPage(0)),
+                creation(next).setCompare(0, QueueKeys.isFree(prefix)).addFailure(next.predecessors.readPage(0)),
                 response -> {
                     if (response.getSucceeded()) {
                         onCreated(response);

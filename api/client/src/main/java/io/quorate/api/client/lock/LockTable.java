@@ -102,14 +102,10 @@ return limits;
         queues.remove(queue.id(), queue);
     }
 
-    /**
-     * Reserves the first free name among {@code PREFIX + LEASE}, {@code PREFIX + LEASE-1} and so
-     * on.
-     */
+    /** Reserves the first free name among the claims of the queue's lease. */
     LockKey reserve(LockQueue queue, ByteString value) {
-        String lease = Long.toString(queue.id().lease(), 16);
         for (int i = 0; ; i++) {
-            ByteString name = queue.prefix().concat(Keys.of(i == 0 ? lease : lease + "-" + i));
+            ByteString name = QueueKeys.keyOf(queue.prefix(), queue.id().lease(), i);
             if (keys.containsKey(name) || isLost(name)) continue;
             var key = new LockKey(queue, name, value, limits.pageKeys());
             if (keys.putIfAbsent(name, key) == null) return key;

@@ -22,8 +22,7 @@ import java.util.regex.Pattern;
  * order. The pages may have different revisions, because no key is ever inserted ahead of an
  * existing one. Not thread-safe.
  */
-public final class Predecessors {
-    private static final Pattern SUFFIX = Pattern.compile("(-[0-9]+)?");
+final class Predecessors {
 
     private final ByteString prefix;
     private final boolean countsAnyKey;
@@ -47,15 +46,6 @@ this.pageKeys = pageKeys;
         this.pageStart = prefix;
     }
 
-    /** Returns whether a key is {@code PREFIX + LEASE}, with or without this client's suffix. */
-    public static boolean isQueueKey(ByteString prefix, KeyValue kv) {
-        String expected = Long.toString(kv.getLease(), 16);
-        String actual = kv.getKey().substring(prefix.size()).toStringUtf8();
-        return kv.getLease() != 0
-                && actual.startsWith(expected)
-                && SUFFIX.matcher(actual.substring(expected.length())).matches();
-    }
-
     /**
      * Returns the operation that reads the current page.
      *
@@ -77,7 +67,7 @@ this.pageKeys = pageKeys;
     void load(RangeResponse page, ByteString ownKey) {
         remaining.clear();
         for (KeyValue kv : page.getKvsList()) {
-            if (!kv.getKey().equals(ownKey) && (countsAnyKey || isQueueKey(prefix, kv))) {
+            if (!kv.getKey().equals(ownKey) && (countsAnyKey || QueueKeys.isClaim(prefix, kv))) {
                 remaining.put(kv.getKey(), kv);
             }
         }

@@ -1,5 +1,6 @@
 package io.quorate.engine.service.v3.concurrency;
 
+import io.quorate.api.common.LockKeys;
 import com.google.protobuf.ByteString;
 
 import io.grpc.MethodDescriptor;
@@ -472,9 +473,7 @@ public final class LockQueue {
     }
 
     private static byte[] entryKey(byte[] prefix, long lease) {
-        // Format the ID as a signed number, as client libraries do.
-        String hex = lease < 0 ? "-" + Long.toHexString(-lease) : Long.toHexString(lease);
-        byte[] suffix = hex.getBytes(StandardCharsets.US_ASCII);
+        byte[] suffix = LockKeys.claim(lease).getBytes(StandardCharsets.US_ASCII);
         byte[] key = Arrays.copyOf(prefix, prefix.length + suffix.length);
         System.arraycopy(suffix, 0, key, prefix.length, suffix.length);
         return key;
