@@ -1,5 +1,6 @@
 /*
- * The Java client's lock queue (ADR 54): LockQueue, LockTable, Predecessors, KeyDeletion and FencedWrites.
+ * The Java client's lock queue (ADR 54): LockQueue, LockTable, Predecessors, KeyDeletion, FencedWrites
+ * and FixedLeaseLock.
  * The script "check" sets the bounds and weakens the rules.
  *
  * Two clients want one lock. The cluster is a linearizable store. A watch lags by any amount, and can end
@@ -33,6 +34,7 @@
 /*
  * Further options:
  *   ETCD_MUTEX    The second client is the mutex of etcd's Go client, and its requests never fail.
+ *   FIXED_LOCK    The second client takes a lock with a fixed lifetime, and extends it.
  *   TRY_LOCK      A caller may take the lock only if it is free.
  *   SHORT_WINDOW  A write may arrive after LockTable.LATE_WRITE_WINDOW. Only safety is checked.
  */
@@ -47,7 +49,7 @@
 #define REVISIONS 24
 
 mtype = { IDLE, JOINING, READING, WAITING, HELD, RELEASING };
-mtype = { JOIN, JOIN_IF_FREE, HAND_OVER, READ, DELETE, FENCED_WRITE };
+mtype = { JOIN, JOIN_IF_FREE, HAND_OVER, READ, DELETE, FENCED_WRITE, MOVE };
 
 /* ---- The store. The revisions of an absent key are 0. */
 
@@ -177,6 +179,18 @@ inline applyHandOver(id, heldKey, createRevision) {
 #endif
     if
     :: applies -> checkDeletion(heldKey); revision++; erase(heldKey); put(id)
+    :: else
+    fi
+}
+
+/* A FixedLeaseLock moves its key to a new lease. It goes on holding, whether or not it gets the response. */
+inline applyMove(id, heldKey) {
+    applies = IS_PRESENT(heldKey);
+#ifndef MOVE_PAST_WAITERS
+    for (i : 0 .. KEYS - 1) { applies = applies && (i == heldKey || !IS_PRESENT(i)) }
+#endif
+    if
+    :: applies -> revision++; erase(heldKey); put(id); queue[1].key = id; queue[1].token = revision
     :: else
     fi
 }
@@ -473,7 +487,7 @@ inline advance() {
 #define WRITES_KEY (Q.unansweredRevision >= Q.modRevision)
 #endif
 
-#ifdef ETCD_MUTEX
+#if defined(ETCD_MUTEX) || defined(FIXED_LOCK)
 #define CLIENTS 1
 #else
 #define CLIENTS 2
@@ -634,6 +648,63 @@ active proctype mutex() {
 }
 #endif
 
+#ifdef FIXED_LOCK
+/* The keys whose leases are not revoked, and the next unused one. A lease has one key. */
+byte leases, nextKey = NAMES;
+
+/* Revoking a lease deletes its key, and makes a late write of that key fail. */
+inline revoke(id) {
+    leases = leases & ~BIT(id);
+    if
+    :: IS_PRESENT(id) -> checkDeletion(id); revision++; erase(id)
+    :: else
+    fi;
+    for (i : 0 .. FAULTS) {
+        if
+        :: late[i].kind != 0 && late[i].key == id -> forget(i)
+        :: else
+        fi
+    }
+    skip
+}
+
+#define GRANT leases = leases | BIT(nextKey); nextKey++
+#define FIXED_KEY(id) \
+    :: d_step { Q.state == HELD && nextKey < KEYS && HAS(leases, id) -> applyMove(nextKey, id); GRANT } \
+    :: d_step { \
+        Q.state == HELD && nextKey < KEYS && HAS(leases, id) && faults > 0 -> \
+        faults--; delay(MOVE, nextKey, 0); late[n].oldKey = id; GRANT \
+    } \
+    :: d_step { HAS(leases, id) && (Q.state == IDLE || Q.key != id) -> revoke(id) }
+
+/* It may move from any of its leases, and may revoke at any time those that do not hold the lock. */
+active proctype fixed() {
+    Q.callers = SECOND;
+    do
+    :: atomic {
+        if
+        :: d_step {
+            Q.state == IDLE && Q.callers > 0 && nextKey < KEYS ->
+            Q.callers--; applyJoin(JOIN_IF_FREE, nextKey);
+            if
+            :: applies -> Q.key = nextKey; Q.token = revision; record(); checkGrant(); Q.state = HELD
+            :: else
+            fi;
+            GRANT
+        }
+        :: d_step {
+            Q.state == IDLE && Q.callers > 0 && nextKey < KEYS && faults > 0 ->
+            Q.callers--; faults--; delay(JOIN_IF_FREE, nextKey, 0); GRANT
+        }
+        :: d_step { Q.state == HELD -> Q.state = IDLE; Q.token = 0 }
+        FIXED_KEY(4) FIXED_KEY(5) FIXED_KEY(6) FIXED_KEY(7)
+        fi;
+        d_step { record() }
+    }
+    od
+}
+#endif
+
 /* ---- The steps that belong to no queue. */
 
 #define IS_LATE_JOIN(slot, id) \
@@ -651,6 +722,7 @@ active proctype mutex() {
 inline arrive(slot) {
     if
     :: late[slot].kind == HAND_OVER -> applyHandOver(late[slot].key, late[slot].oldKey, late[slot].expected)
+    :: late[slot].kind == MOVE -> applyMove(late[slot].key, late[slot].oldKey)
     :: late[slot].kind == DELETE -> applyDeletion(late[slot].key, late[slot].expected)
     :: late[slot].kind == FENCED_WRITE ->
         applyFencedWrite(late[slot].key, late[slot].expected, late[slot].number, late[slot].writesKey)

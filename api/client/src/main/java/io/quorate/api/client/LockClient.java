@@ -1,5 +1,7 @@
 package io.quorate.api.client;
 
+import java.util.Optional;
+import java.time.Duration;
 import io.quorate.api.common.LockKeys;
 import com.google.protobuf.ByteString;
 
@@ -66,8 +68,7 @@ public final class LockClient {
      * <p>The next waiter gets the lock at once, and the old holder {@linkplain FencedLock#isHeld
      * notices} the loss later. Only fencing keeps their writes apart.
      *
-     * @return false if that holder had already released or lost the lock, or ShedLock had extended
-     *     it
+     * @return false if that holder had already released or lost the lock, or a {@link FixedLock} has got a new lifetime
      * @throws OutcomeUnknownException if the lock may have been broken. It is safe to call this
      *     again
      */
@@ -78,6 +79,17 @@ public final class LockClient {
                 .delete(holder.key())
                 .commit()
                 .getSucceeded();
+    }
+
+    /**
+     * Takes a lock with a fixed lifetime, if no key is under {@code NAME/}. It does not wait. Use it
+     * for a scheduled job that must not run again after a crash.
+     *
+     * @param lifetime counts from this call, so it may be over when a slow call returns
+     * @throws OutcomeUnknownException if the lock may be taken for its lifetime, without a holder
+     */
+    public Optional<FixedLock> tryLockFor(String name, Duration lifetime) {
+        return leaseLocks.tryLockFor(name, lifetime);
     }
 
     /**

@@ -1,5 +1,7 @@
 package io.quorate.api.client.lock;
 
+import java.time.Duration;
+import io.quorate.api.client.FixedLock;
 import com.google.protobuf.ByteString;
 
 import io.grpc.Status;
@@ -21,7 +23,7 @@ import io.quorate.api.proto.lock.LockResponse;
 import java.util.Optional;
 import java.util.function.Supplier;
 
-/** Takes locks and leaderships on leases that the caller manages. Thread-safe. */
+/** Takes locks and leaderships on leases that belong to no session. Thread-safe. */
 public final class CallerLeaseLocks {
     /** The TTL that etcd's Lock service uses. */
     private static final long DEFAULT_TTL_SECONDS = 60;
@@ -55,6 +57,12 @@ public final class CallerLeaseLocks {
                                 .setRev(key.createRevision)
                                 .setLease(lease))
                 .build();
+    }
+
+    /** See {@link LockClient#tryLockFor}. */
+    public Optional<FixedLock> tryLockFor(String name, Duration lifetime) {
+        var lock = new FixedLeaseLock(locks, renewer, name);
+        return lock.tryAcquire(lifetime) ? Optional.of(lock) : Optional.empty();
     }
 
     /** Blocks until a key is deleted; see {@link LockTable#release}. */

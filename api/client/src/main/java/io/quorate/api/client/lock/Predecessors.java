@@ -22,7 +22,7 @@ import java.util.regex.Pattern;
  * order. The pages may have different revisions, because no key is ever inserted ahead of an
  * existing one. Not thread-safe.
  */
-final class Predecessors {
+public final class Predecessors {
 
     private final ByteString prefix;
     private final boolean countsAnyKey;

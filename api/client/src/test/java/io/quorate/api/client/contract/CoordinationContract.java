@@ -1,5 +1,6 @@
 package io.quorate.api.client.contract;
 
+import io.quorate.api.client.FixedLock;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -79,6 +80,35 @@ public abstract class CoordinationContract extends ContractBase {
     }
 
     // ---- Locks
+
+    @Test
+    void fixedLockExcludesOthersThroughEachNewLifetime() {
+        FixedLock lock = client.locks().tryLockFor(name, Duration.ofHours(1)).orElseThrow();
+        assertTrue(lock.holdFor(Duration.ofHours(2)));
+
+        assertEquals(Optional.empty(), other.locks().tryLockFor(name, Duration.ofHours(1)));
+        assertEquals(Optional.empty(), other.tryLock(name, Duration.ZERO));
+        long lease = awaitQueue(1).getFirst().getLease();
+        assertEquals(7200, other.leases().timeToLive(lease, false).getGrantedTTL(), 60);
+
+        lock.close();
+        assertFalse(lock.holdFor(Duration.ofHours(1)));
+        other.tryLock(name, Duration.ZERO).orElseThrow().close();
+    }
+
+    @Test
+    void newLifetimeOfAFixedLockDoesNotLetAWaiterIn() throws Exception {
+        FixedLock lock = client.locks().tryLockFor(name, Duration.ofHours(1)).orElseThrow();
+        Task<FencedLock> waiter = fork(() -> other.lock(name));
+        List<KeyValue> queue = awaitQueue(2);
+
+        var refusal = assertThrows(RequestFailedException.class, () -> lock.holdFor(Duration.ofHours(2)));
+
+        assertEquals(Status.Code.ABORTED, refusal.getStatus().getCode());
+        assertEquals(queue, awaitQueue(2));
+        lock.close();
+        waiter.get().close();
+    }
 
     @Test
     void threadsOfOneClientGetTheLockInOrderWithRisingTokens() throws Exception {
