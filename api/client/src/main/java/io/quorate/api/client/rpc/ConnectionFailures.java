@@ -1,5 +1,6 @@
 package io.quorate.api.client.rpc;
 
+import io.quorate.api.tls.x509.InvalidCertificateException;
 import io.quorate.api.client.connection.ClientTlsConfig;
 import io.quorate.api.client.connection.ConnectionException;
 import io.quorate.api.client.connection.ConnectionException.Reason;
@@ -18,14 +19,8 @@ import java.util.regex.Pattern;
  * exception. The JDK reports TLS alerts only in exception messages.
  */
 final class ConnectionFailures {
-    private static final Pattern HOST_NAME_MISMATCH_PATTERN =
-            Pattern.compile(
-                    "is valid for |not valid for any names|any IP SANs|legacy Common Name"
-                            + "|No subject alternative|No name matching");
-    private static final Pattern UNKNOWN_AUTHORITY_PATTERN =
-            Pattern.compile("signed by unknown authority|unable to find valid certification path");
-    private static final Pattern EXPIRED_PATTERN =
-            Pattern.compile("has expired or is not yet valid|validity check failed|NotAfter: ");
+    private static final Pattern HOST_NAME_MISMATCH_PATTERN = Pattern.compile("No subject alternative|No name matching");
+    private static final Pattern EXPIRED_PATTERN = Pattern.compile("validity check failed|NotAfter: ");
     private static final Pattern CERTIFICATE_ALERT_PATTERN =
             Pattern.compile("Received fatal alert: (\\w*certificate|unknown_ca)");
     private static final Pattern NOT_TLS_PATTERN =
@@ -59,7 +54,7 @@ final class ConnectionFailures {
                 String message = messageOf(cause);
                 return new ConnectionException(
                         endpoint.displayAddress(),
-                        classifyServerCertificateError(message),
+                        classifyServerCertificateError(cause),
                         message,
                         e);
             }
@@ -94,10 +89,20 @@ final class ConnectionFailures {
         return new ConnectionException(endpoint.displayAddress(), reason, message, null);
     }
 
-    /** Recognizes the messages of Go's rules, and those of the JDK's trust manager. */
-    private static Reason classifyServerCertificateError(String message) {
-        // Checked first, because the hint in this message may quote any of the other messages.
-        if (UNKNOWN_AUTHORITY_PATTERN.matcher(message).find()) return Reason.UNKNOWN_AUTHORITY;
+    private static Reason classifyServerCertificateError(Throwable failure) {
+        if (failure instanceof InvalidCertificateException invalid) {
+            return switch (invalid.kind()) {
+                case UNKNOWN_AUTHORITY -> Reason.UNKNOWN_AUTHORITY;
+                case HOST_NAME_MISMATCH -> Reason.HOST_NAME_MISMATCH;
+                case EXPIRED -> Reason.CERTIFICATE_EXPIRED;
+                case OTHER -> Reason.INVALID_SERVER_CERTIFICATE;
+            };
+        }
+        // An application's own context uses the JDK's trust manager, whose types are internal.
+        String message = messageOf(failure);
+        if (message.contains("unable to find valid certification path")) {
+            return Reason.UNKNOWN_AUTHORITY;
+        }
         if (EXPIRED_PATTERN.matcher(message).find()) return Reason.CERTIFICATE_EXPIRED;
         return HOST_NAME_MISMATCH_PATTERN.matcher(message).find()
                 ? Reason.HOST_NAME_MISMATCH

@@ -1,5 +1,6 @@
 package io.quorate.api.tls.x509;
 
+import io.quorate.api.tls.x509.InvalidCertificateException.Kind;
 import org.jspecify.annotations.Nullable;
 
 import java.security.GeneralSecurityException;
@@ -102,7 +103,9 @@ public final class ChainVerifier {
         X509Certificate leaf = presentedChain.getFirst();
         checkExtensionsAndValidity(leaf);
         Optional<String> mismatch = HostNameMatcher.findMismatch(leaf, hosts);
-        if (mismatch.isPresent()) throw new InvalidCertificateException(mismatch.get(), leaf);
+        if (mismatch.isPresent()) {
+throw new InvalidCertificateException(Kind.HOST_NAME_MISMATCH, mismatch.get(), leaf);
+}
         boolean valid =
                 trustedCertificates.contains(leaf)
                         ? isValidChain(List.of(leaf))
@@ -111,7 +114,7 @@ public final class ChainVerifier {
         if (valid) return;
         if (chainError != null) throw chainError;
         throw new InvalidCertificateException(
-                "x509: certificate signed by unknown authority" + rejectedIssuerHint, leaf);
+                Kind.UNKNOWN_AUTHORITY, "x509: certificate signed by unknown authority" + rejectedIssuerHint, leaf);
     }
 
     /** Rejects certificates that Go's parser or TLS stack would reject. */
@@ -262,7 +265,7 @@ public final class ChainVerifier {
         Instant notAfter = certificate.getNotAfter().toInstant();
         if (now.isBefore(notBefore) || now.isAfter(notAfter)) {
             throw new InvalidCertificateException(
-                    "x509: certificate has expired or is not yet valid: current time %s is %s %s"
+                    Kind.EXPIRED, "x509: certificate has expired or is not yet valid: current time %s is %s %s"
                             .formatted(
                                     now.truncatedTo(ChronoUnit.SECONDS),
                                     now.isBefore(notBefore) ? "before" : "after",
