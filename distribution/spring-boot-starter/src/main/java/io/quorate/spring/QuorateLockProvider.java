@@ -1,14 +1,8 @@
 package io.quorate.spring;
 
-import io.quorate.api.client.FixedLock;
-import com.google.protobuf.ByteString;
-
 import io.grpc.StatusRuntimeException;
 import io.quorate.api.client.Client;
-import io.quorate.api.client.Keys;
-import io.quorate.api.client.LeaseNotFoundException;
-import io.quorate.api.client.Txn;
-import io.quorate.api.proto.Compare;
+import io.quorate.api.client.FixedLock;
 
 import net.javacrumbs.shedlock.core.AbstractSimpleLock;
 import net.javacrumbs.shedlock.core.ClockProvider;
@@ -17,22 +11,16 @@ import net.javacrumbs.shedlock.core.LockConfiguration;
 import net.javacrumbs.shedlock.core.SimpleLock;
 import net.javacrumbs.shedlock.support.LockException;
 
-import org.jspecify.annotations.Nullable;
-
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.temporal.ChronoUnit;
-import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Future;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -70,7 +58,8 @@ public final class QuorateLockProvider implements ExtensibleLockProvider {
     @Override
     public Optional<SimpleLock> lock(LockConfiguration configuration) {
         // Keeps the lock "a/b" from being under the prefix of the lock "a".
-        String name = "shedlock/" + URLEncoder.encode(configuration.getName(), StandardCharsets.UTF_8);
+        String name =
+                "shedlock/" + URLEncoder.encode(configuration.getName(), StandardCharsets.UTF_8);
         Optional<FixedLock> lock;
         try {
             lock = client.locks().tryLockFor(name, timeUntil(configuration.getLockAtMostUntil()));
@@ -131,9 +120,12 @@ public final class QuorateLockProvider implements ExtensibleLockProvider {
                             List.of(
                                     ClockProvider.now().plus(configuration.getLockAtLeastFor()),
                                     configuration.getLockAtMostUntil()));
-            long lifetimeNanos = TimeUnit.NANOSECONDS.convert(timeUntil(configuration.getLockAtMostUntil()));
+            long lifetimeNanos =
+                    TimeUnit.NANOSECONDS.convert(timeUntil(configuration.getLockAtMostUntil()));
             running.add(ended);
-            var unused = ended.completeOnTimeout(null, lifetimeNanos, TimeUnit.NANOSECONDS).thenRun(() -> running.remove(ended));
+            var unused =
+                    ended.completeOnTimeout(null, lifetimeNanos, TimeUnit.NANOSECONDS)
+                            .thenRun(() -> running.remove(ended));
         }
 
         @Override
@@ -150,7 +142,8 @@ public final class QuorateLockProvider implements ExtensibleLockProvider {
                                 && held.holdFor(timeUntil(extended.getLockAtMostUntil()))
                                 && timeUntil(extended.getLockAtMostUntil()).isPositive();
                 if (!isHeld) held.close();
-                Optional<SimpleLock> next = isHeld ? Optional.of(new Lock(extended, held)) : Optional.empty();
+                Optional<SimpleLock> next =
+                        isHeld ? Optional.of(new Lock(extended, held)) : Optional.empty();
                 ended.complete(null);
                 return next;
             } catch (StatusRuntimeException e) {

@@ -1,15 +1,14 @@
 package io.quorate.api.client;
 
-import io.quorate.api.client.lock.QueueKeys;
-import io.quorate.api.common.LockKeys;
 import static java.util.Objects.requireNonNull;
 
 import com.google.protobuf.ByteString;
 
 import io.quorate.api.client.lock.Candidate;
 import io.quorate.api.client.lock.Locks;
-import io.quorate.api.client.lock.Predecessors;
+import io.quorate.api.client.lock.QueueKeys;
 import io.quorate.api.client.worker.Workers;
+import io.quorate.api.common.LockKeys;
 import io.quorate.api.proto.mvcc.KeyValue;
 
 import java.util.Comparator;

@@ -1,9 +1,9 @@
 package io.quorate.api.client;
 
-import io.quorate.api.client.lock.QueueKeys;
 import com.google.protobuf.ByteString;
 
 import io.quorate.api.client.call.StreamOpener;
+import io.quorate.api.client.lock.QueueKeys;
 import io.quorate.api.client.rpc.RetryPolicy;
 import io.quorate.api.client.rpc.RpcClient;
 import io.quorate.api.client.watch.WatchMessages;

@@ -1,22 +1,21 @@
 package io.quorate.api.client;
 
-import java.util.Optional;
-import java.time.Duration;
-import io.quorate.api.common.LockKeys;
 import com.google.protobuf.ByteString;
 
 import io.quorate.api.client.call.Ops;
 import io.quorate.api.client.lock.CallerLeaseLocks;
 import io.quorate.api.client.lock.OwnerLabel;
-import io.quorate.api.client.lock.Predecessors;
+import io.quorate.api.common.LockKeys;
 import io.quorate.api.proto.lock.LockResponse;
 import io.quorate.api.proto.lock.UnlockResponse;
 import io.quorate.api.proto.mvcc.KeyValue;
 
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 
 /**
@@ -68,7 +67,8 @@ public final class LockClient {
      * <p>The next waiter gets the lock at once, and the old holder {@linkplain FencedLock#isHeld
      * notices} the loss later. Only fencing keeps their writes apart.
      *
-     * @return false if that holder had already released or lost the lock, or a {@link FixedLock} has got a new lifetime
+     * @return false if that holder had already released or lost the lock, or a {@link FixedLock}
+     *     has got a new lifetime
      * @throws OutcomeUnknownException if the lock may have been broken. It is safe to call this
      *     again
      */
@@ -82,8 +82,8 @@ public final class LockClient {
     }
 
     /**
-     * Takes a lock with a fixed lifetime, if no key is under {@code NAME/}. It does not wait. Use it
-     * for a scheduled job that must not run again after a crash.
+     * Takes a lock with a fixed lifetime, if no key is under {@code NAME/}. It does not wait. Use
+     * it for a scheduled job that must not run again after a crash.
      *
      * @param lifetime counts from this call, so it may be over when a slow call returns
      * @throws OutcomeUnknownException if the lock may be taken for its lifetime, without a holder

@@ -143,11 +143,6 @@ final class NodeComponents {
     /** How long a lease request waits for this member to apply the committed entries. */
     private static final Duration LEASE_APPLY_TIMEOUT = Duration.ofSeconds(1);
 
-    /** Maximum size of the entries in one append message. */
-    private static final long MAX_MESSAGE_BYTES = 1 << 20;
-
-    private static final int MAX_INFLIGHT_MESSAGES = 512;
-
     final StateReader state;
     final LogIdentity identity;
     final List<Member> initialPeers;
@@ -701,9 +696,9 @@ final class NodeComponents {
                                 .electionTicks(config.electionTicks())
                                 .applied(state.applied().index())
                                 .asyncStorageWrites(true)
-                                .maxMessageBytes(MAX_MESSAGE_BYTES)
+                                .maxMessageBytes(runtime.limits().maxMessageBytes())
                                 .maxCommittedBytesPerReady(config.applyBytes())
-                                .maxInflightMessages(MAX_INFLIGHT_MESSAGES)
+                                .maxInflightMessages(runtime.limits().maxInflightMessages())
                                 .maxInflightBytes(config.replicationWindowBytes())
                                 .checkQuorum(true)
                                 .preVote(config.get(PRE_VOTE))
@@ -808,6 +803,7 @@ final class NodeComponents {
                 reads,
                 outbox,
                 new RaftLoop.ModeControllers(stallDetector, hooks, rollbackFence),
+                runtime.limits(),
                 new RaftCallbacks(
                         identity.memberId(),
                         config.tick(),

@@ -1,12 +1,11 @@
 package io.quorate.api.client.lock;
 
-import java.time.Duration;
-import io.quorate.api.client.FixedLock;
 import com.google.protobuf.ByteString;
 
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.quorate.api.client.ElectionClient;
+import io.quorate.api.client.FixedLock;
 import io.quorate.api.client.LeaseNotFoundException;
 import io.quorate.api.client.LockClient;
 import io.quorate.api.client.call.Failures;
@@ -20,6 +19,7 @@ import io.quorate.api.proto.election.CampaignResponse;
 import io.quorate.api.proto.election.LeaderKey;
 import io.quorate.api.proto.lock.LockResponse;
 
+import java.time.Duration;
 import java.util.Optional;
 import java.util.function.Supplier;
 

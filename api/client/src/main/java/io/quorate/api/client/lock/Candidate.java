@@ -53,7 +53,9 @@ public final class Candidate {
     private CompletableFuture<Void> campaign(LeaseSession session, CompletableFuture<Void> stop) {
         var waiter = new LockWaiter(Keys.of(value), null, worker::markWorking);
         locks.table.enqueue(
-                new LockQueue.Id(Keys.of(name), Keys.of(value), new LockPolicy.SessionLease(session)), waiter);
+                new LockQueue.Id(
+                        Keys.of(name), Keys.of(value), new LockPolicy.SessionLease(session)),
+                waiter);
         var unused = stop.thenRun(() -> waiter.turn.cancel(false));
         return waiter.turn
                 .thenComposeAsync(

@@ -1,35 +1,39 @@
 package io.quorate.api.client.lock;
 
 import static java.util.Objects.requireNonNull;
-import io.quorate.api.client.call.Ops;
-import java.util.ArrayList;
-import org.jspecify.annotations.Nullable;
-import io.quorate.api.proto.TxnResponse;
-import io.quorate.api.proto.Compare;
-import io.quorate.api.proto.PutRequest;
-import java.time.Duration;
-import io.quorate.api.client.call.Calls;
-import io.quorate.api.client.LeaseNotFoundException;
-import io.grpc.Deadline;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.Future;
-import io.quorate.api.proto.TxnRequest;
-import java.util.List;
+
 import com.google.protobuf.ByteString;
-import io.grpc.StatusRuntimeException;
+
+import io.grpc.Deadline;
 import io.grpc.Status;
-import io.quorate.api.client.Keys;
-import io.quorate.api.client.call.Futures;
-import io.quorate.api.proto.KVGrpc;
+import io.grpc.StatusRuntimeException;
 import io.quorate.api.client.FixedLock;
+import io.quorate.api.client.Keys;
+import io.quorate.api.client.LeaseNotFoundException;
 import io.quorate.api.client.RequestFailedException;
+import io.quorate.api.client.call.Calls;
+import io.quorate.api.client.call.Futures;
+import io.quorate.api.client.call.Ops;
 import io.quorate.api.client.lease.LeaseRenewer;
+import io.quorate.api.proto.Compare;
+import io.quorate.api.proto.KVGrpc;
+import io.quorate.api.proto.PutRequest;
+import io.quorate.api.proto.TxnRequest;
+import io.quorate.api.proto.TxnResponse;
+
+import org.jspecify.annotations.Nullable;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 
 /**
- * A {@link FixedLock}. It creates its key like a {@link LockQueue} whose waiter does not wait, so it
- * is never behind another key. It repeats no write. Revoking a lease deletes its key, and defeats
- * any late write. ADR 54 has the safety argument. Thread-safe.
+ * A {@link FixedLock}. It creates its key like a {@link LockQueue} whose waiter does not wait, so
+ * it is never behind another key. It repeats no write. Revoking a lease deletes its key, and
+ * defeats any late write. ADR 54 has the safety argument. Thread-safe.
  */
 final class FixedLeaseLock implements FixedLock {
     private final Locks locks;
@@ -56,7 +60,8 @@ final class FixedLeaseLock implements FixedLock {
         var whileFree = TxnRequest.newBuilder().addCompare(QueueKeys.isFree(prefix));
         try {
             // Most callers find the lock taken, and then write nothing.
-            return commit(whileFree).getSucceeded() && putOnNewLease(whileFree, deadline).getSucceeded();
+            return commit(whileFree).getSucceeded()
+                    && putOnNewLease(whileFree, deadline).getSucceeded();
         } catch (StatusRuntimeException e) {
             close();
             throw e;
@@ -74,14 +79,19 @@ final class FixedLeaseLock implements FixedLock {
                     Ops.compare(prefix, Compare.CompareTarget.LEASE)
                             .setRangeEnd(Keys.prefixEnd(prefix))
                             .setLease(lease);
-            var move = TxnRequest.newBuilder().addCompare(isOnlyKey).addSuccess(Ops.deletion(key)).addFailure(Ops.read(key));
+            var move =
+                    TxnRequest.newBuilder()
+                            .addCompare(isOnlyKey)
+                            .addSuccess(Ops.deletion(key))
+                            .addFailure(Ops.read(key));
             TxnResponse response = putOnNewLease(move, deadline);
             if (response.getSucceeded()) return true;
             if (Ops.keyIn(response, 0).isPresent()) {
-                throw new RequestFailedException(Status.ABORTED.withDescription(
-                        "the lock keeps its lifetime, because there are other keys under "
-                                + prefix.toStringUtf8()
-                                + "; use its name only for locks with a fixed lifetime"));
+                throw new RequestFailedException(
+                        Status.ABORTED.withDescription(
+                                "the lock keeps its lifetime, because there are other keys under "
+                                        + prefix.toStringUtf8()
+                                        + "; use its name only for locks with a fixed lifetime"));
             }
         }
         close();
@@ -89,9 +99,16 @@ final class FixedLeaseLock implements FixedLock {
     }
 
     private TxnResponse putOnNewLease(TxnRequest.Builder txn, Deadline deadline) {
-        long lease = locks.sessions.grant(Math.max(1, deadline.timeRemaining(TimeUnit.SECONDS) + 1)).getID();
+        long lease =
+                locks.sessions
+                        .grant(Math.max(1, deadline.timeRemaining(TimeUnit.SECONDS) + 1))
+                        .getID();
         leases.add(lease);
-        var put = PutRequest.newBuilder().setKey(QueueKeys.keyOf(prefix, lease, 0)).setValue(label).setLease(lease);
+        var put =
+                PutRequest.newBuilder()
+                        .setKey(QueueKeys.keyOf(prefix, lease, 0))
+                        .setValue(label)
+                        .setLease(lease);
         TxnResponse response = commit(txn.addSuccess(Ops.write(put)));
         if (response.getSucceeded()) {
             closeAt(deadline);
@@ -110,7 +127,10 @@ final class FixedLeaseLock implements FixedLock {
     private synchronized void closeAt(Deadline deadline) {
         if (expiry != null) expiry.cancel(false);
         end = deadline;
-        expiry = locks.rpc.schedule(() -> locks.rpc.executor().execute(this::closeIfDue), deadline.timeRemaining(TimeUnit.NANOSECONDS));
+        expiry =
+                locks.rpc.schedule(
+                        () -> locks.rpc.executor().execute(this::closeIfDue),
+                        deadline.timeRemaining(TimeUnit.NANOSECONDS));
     }
 
     /** An extension can overtake the timer, and a closing client runs it early. */
@@ -125,13 +145,14 @@ final class FixedLeaseLock implements FixedLock {
             return;
         }
         Deadline deadline = Futures.deadlineAfter(delay);
-        Runnable shorten = () -> {
-            try {
-                holdFor(delay);
-            } catch (StatusRuntimeException e) {
-                closeAt(deadline);
-            }
-        };
+        Runnable shorten =
+                () -> {
+                    try {
+                        holdFor(delay);
+                    } catch (StatusRuntimeException e) {
+                        closeAt(deadline);
+                    }
+                };
         // An interrupt would cancel the calls. It cannot reach that thread, nor end the join.
         CompletableFuture.runAsync(shorten, locks.rpc.executor()).join();
     }
@@ -148,7 +169,10 @@ final class FixedLeaseLock implements FixedLock {
         } catch (LeaseNotFoundException expired) {
             // That is the goal.
         } catch (StatusRuntimeException e) {
-            locks.rpc.log(System.Logger.Level.WARNING, "the lock %s may stay until its lease expires: %s".formatted(prefix.toStringUtf8(), e.getMessage()));
+            locks.rpc.log(
+                    System.Logger.Level.WARNING,
+                    "the lock %s may stay until its lease expires: %s"
+                            .formatted(prefix.toStringUtf8(), e.getMessage()));
         }
     }
 }

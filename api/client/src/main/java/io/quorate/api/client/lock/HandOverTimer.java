@@ -1,7 +1,9 @@
 package io.quorate.api.client.lock;
 
 import static java.util.Objects.requireNonNull;
+
 import org.jspecify.annotations.Nullable;
+
 import java.time.Duration;
 
 /**

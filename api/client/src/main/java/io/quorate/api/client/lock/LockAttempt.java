@@ -1,9 +1,9 @@
 package io.quorate.api.client.lock;
 
-import io.quorate.api.client.Client;
 import com.google.protobuf.ByteString;
 
 import io.grpc.Deadline;
+import io.quorate.api.client.Client;
 import io.quorate.api.client.FencedLock;
 import io.quorate.api.client.Keys;
 import io.quorate.api.client.LockTimeoutException;
@@ -114,7 +114,9 @@ public final class LockAttempt {
         Failures.throwIfInterrupted();
         if (!session.isAlive()) throw session.endReason();
         var waiter = new LockWaiter(label, turnDeadline, null);
-        locks.table.enqueue(new LockQueue.Id(Keys.of(name), null, new LockPolicy.SessionLease(session)), waiter);
+        locks.table.enqueue(
+                new LockQueue.Id(Keys.of(name), null, new LockPolicy.SessionLease(session)),
+                waiter);
         Optional<HeldLock> lock = Optional.empty();
         try {
             lock =

@@ -5,7 +5,6 @@ import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.quorate.api.client.RequestFailedException;
 import io.quorate.api.client.call.Ops;
-import io.quorate.api.client.lease.LeaseSession;
 import io.quorate.api.client.rpc.RetryingUnaryCall;
 import io.quorate.api.proto.PutRequest;
 import io.quorate.api.proto.RequestOp;

@@ -9,7 +9,8 @@ package io.quorate.api.client.lock;
  * @param maxEarlyDeletions for each queue. More deletions during one request end its watch
  * @param pageKeys the keys in one page of {@link Predecessors}
  */
-public record LockLimits(int maxEntries, int maxLostNames, int maxWatches, int maxEarlyDeletions, int pageKeys) {
+public record LockLimits(
+        int maxEntries, int maxLostNames, int maxWatches, int maxEarlyDeletions, int pageKeys) {
     /** The limits of every client. */
     public static final LockLimits DEFAULTS = new LockLimits(250_000, 65_536, 4_096, 1_024, 64);
 }

@@ -1,9 +1,10 @@
 package io.quorate.api.client.lock;
 
 import io.quorate.api.client.Client;
-import java.util.function.Consumer;
-import io.quorate.api.client.lease.LeaseSession;
 import io.quorate.api.client.LeaseNotFoundException;
+import io.quorate.api.client.lease.LeaseSession;
+
+import java.util.function.Consumer;
 
 /** The rules of a {@link LockQueue} that depend on who manages its lease. Thread-safe. */
 sealed interface LockPolicy {

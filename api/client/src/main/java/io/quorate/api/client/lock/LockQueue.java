@@ -1,43 +1,27 @@
 package io.quorate.api.client.lock;
 
-import static io.quorate.api.client.rpc.ClientPolicy.Rule.GUARDS_LOCKS;
-
 import static java.util.Objects.requireNonNull;
 
 import com.google.protobuf.ByteString;
 
 import io.grpc.StatusRuntimeException;
-import io.quorate.api.client.Keys;
 import io.quorate.api.client.LeaseNotFoundException;
 import io.quorate.api.client.RequestFailedException;
 import io.quorate.api.client.call.Failures;
-import io.quorate.api.client.call.History;
 import io.quorate.api.client.call.Ops;
-import io.quorate.api.client.lease.LeaseSession;
 import io.quorate.api.client.rpc.RetryPolicy;
 import io.quorate.api.client.rpc.RetryingUnaryCall;
-import io.quorate.api.client.watch.KeyMonitor;
-import io.quorate.api.client.watch.SharedWatchStream;
-import io.quorate.api.client.watch.WatchMessages;
-import io.quorate.api.proto.Compare;
 import io.quorate.api.proto.KVGrpc;
 import io.quorate.api.proto.ResponseHeader;
 import io.quorate.api.proto.TxnRequest;
 import io.quorate.api.proto.TxnResponse;
-import io.quorate.api.proto.WatchCreateRequest;
 import io.quorate.api.proto.mvcc.Event;
 import io.quorate.api.proto.mvcc.KeyValue;
 
 import org.jspecify.annotations.Nullable;
 
-import java.time.Duration;
-import java.util.ArrayList;
-import java.util.HashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.SequencedSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
@@ -172,11 +156,11 @@ final class LockQueue {
 
     /** Returns a future for the deletion of the key, which is complete if the key is in use. */
     CompletableFuture<?> unusedKeyGone() {
-synchronized (transitions) {
-        return key == null || state == State.HELD || !waiters.isEmpty()
-                ? CompletableFuture.completedFuture(null)
-                : key.released;
-}
+        synchronized (transitions) {
+            return key == null || state == State.HELD || !waiters.isEmpty()
+                    ? CompletableFuture.completedFuture(null)
+                    : key.released;
+        }
     }
 
     /** Starts to release a key, or returns false if that key does not hold the lock. */
@@ -245,8 +229,8 @@ synchronized (transitions) {
             case READING, WAITING -> {
                 if (!isWanted) deleteKey();
                 else if (state == State.WAITING) {
-checks.checkPredecessor(key().predecessors, () -> read(false));
-}
+                    checks.checkPredecessor(key().predecessors, () -> read(false));
+                }
             }
             case HELD, RELEASING -> {}
         }
@@ -286,19 +270,22 @@ checks.checkPredecessor(key().predecessors, () -> read(false));
         LockKey next = key();
         long lastEarlierTicket = waiters.lastTicket();
         write(
-                creation(next).setCompare(0, QueueKeys.isFree(prefix)).addFailure(next.predecessors.readPage(0)),
+                creation(next)
+                        .setCompare(0, QueueKeys.isFree(prefix))
+                        .addFailure(next.predecessors.readPage(0)),
                 response -> {
                     if (response.getSucceeded()) {
                         onCreated(response);
                         return;
                     }
                     next.predecessors.load(response.getResponses(0).getResponseRange(), next.name);
-                    if (next.presence() != LockKey.Presence.ABSENT || next.predecessors.isPageEmpty()) {
+                    if (next.presence() != LockKey.Presence.ABSENT
+                            || next.predecessors.isPageEmpty()) {
                         create();
                         return;
                     }
                     // The lock may have become free before a later waiter arrived.
-waiters.refuseExpired(lastEarlierTicket);
+                    waiters.refuseExpired(lastEarlierTicket);
                     deleteKey();
                 });
     }
@@ -407,14 +394,16 @@ waiters.refuseExpired(lastEarlierTicket);
     }
 
     private void checkKey(LockKey own) {
-        checks.checkOwnKey(own, (found, denied) -> {
-            if (denied == null) {
-                onOwnKeyRead(own, found);
-            } else if (key == own) {
-                waiters.failAll(denied);
-                if (state == State.HELD) reportLoss(denied);
-            }
-        });
+        checks.checkOwnKey(
+                own,
+                (found, denied) -> {
+                    if (denied == null) {
+                        onOwnKeyRead(own, found);
+                    } else if (key == own) {
+                        waiters.failAll(denied);
+                        if (state == State.HELD) reportLoss(denied);
+                    }
+                });
     }
 
     private void onOwnKeyRead(LockKey own, Optional<KeyValue> found) {
@@ -502,7 +491,8 @@ waiters.refuseExpired(lastEarlierTicket);
 
     private void linger() {
         long ticket = waiters.lastTicket();
-        if (watch.isRunning() && failure == null) watch.linger(() -> waiters.lastTicket() == ticket);
+        if (watch.isRunning() && failure == null)
+            watch.linger(() -> waiters.lastTicket() == ticket);
         else retire();
     }
 
@@ -531,12 +521,14 @@ waiters.refuseExpired(lastEarlierTicket);
         isRequestAbandoned = false;
         // The response is linearizable, so it reflects the deletions that have arrived so far.
         watch.forgetEarlyDeletions();
-        transitions.whenDone(call::start, (response, reason) -> {
-            if (request != call) return;
-            request = null;
-            if (reason == null) onResponse.accept(response);
-            else onFailure.accept(reason);
-        });
+        transitions.whenDone(
+                call::start,
+                (response, reason) -> {
+                    if (request != call) return;
+                    request = null;
+                    if (reason == null) onResponse.accept(response);
+                    else onFailure.accept(reason);
+                });
     }
 
     private void abandonRequest() {

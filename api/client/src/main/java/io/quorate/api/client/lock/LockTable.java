@@ -4,10 +4,8 @@ import com.google.protobuf.ByteString;
 
 import io.grpc.Deadline;
 import io.grpc.Status;
-import io.quorate.api.client.Keys;
 import io.quorate.api.client.RequestFailedException;
 import io.quorate.api.client.call.Futures;
-import io.quorate.api.client.lease.LeaseSession;
 import io.quorate.api.client.rpc.RpcClient;
 import io.quorate.api.client.rpc.Statuses;
 import io.quorate.api.client.watch.KeyMonitor;
@@ -53,7 +51,7 @@ public final class LockTable {
     public LockTable(RpcClient rpc, KeyMonitor monitor, LockLimits limits) {
         this.rpc = rpc;
         this.monitor = monitor;
-this.limits = limits;
+        this.limits = limits;
         this.watches = SharedWatchStream.forLocks(rpc);
     }
 
@@ -66,8 +64,8 @@ this.limits = limits;
     }
 
     LockLimits limits() {
-return limits;
-}
+        return limits;
+    }
 
     SharedWatchStream watches() {
         return watches;
@@ -144,7 +142,8 @@ return limits;
         CompletableFuture<Void> ended =
                 deletion.start()
                         .thenRun(() -> {
-                            if (deletion.wasMissing() && key.presence() == LockKey.Presence.PRESENT) {
+                            if (deletion.wasMissing()
+                                    && key.presence() == LockKey.Presence.PRESENT) {
                                 key.lost.complete(key.deletedException());
                             }
                             onGone(key);
@@ -169,8 +168,7 @@ return limits;
         CompletableFuture<Optional<KeyValue>> reappeared = check.start();
         Runnable stop = () -> reappeared.complete(Optional.empty());
         Future<?> timer = rpc.schedule(stop, window.timeRemaining(TimeUnit.NANOSECONDS));
-        Runnable leaveLease =
-                key.queue.id().policy().whenLeaseEnds(reason -> stop.run());
+        Runnable leaveLease = key.queue.id().policy().whenLeaseEnds(reason -> stop.run());
         var unused =
                 reappeared.whenComplete((found, denied) -> {
                     check.cancel();

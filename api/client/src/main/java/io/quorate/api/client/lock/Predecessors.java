@@ -15,7 +15,6 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
-import java.util.regex.Pattern;
 
 /**
  * The keys that are ahead of one key in a lock's queue. They are read one page at a time, in key
@@ -42,7 +41,7 @@ public final class Predecessors {
     public Predecessors(ByteString prefix, boolean countsAnyKey, int pageKeys) {
         this.prefix = prefix;
         this.countsAnyKey = countsAnyKey;
-this.pageKeys = pageKeys;
+        this.pageKeys = pageKeys;
         this.pageStart = prefix;
     }
 

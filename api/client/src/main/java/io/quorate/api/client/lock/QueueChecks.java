@@ -1,12 +1,16 @@
 package io.quorate.api.client.lock;
 
-import java.util.function.BiConsumer;
-import java.util.Optional;
-import com.google.protobuf.ByteString;
-import io.quorate.api.proto.mvcc.KeyValue;
-import org.jspecify.annotations.Nullable;
-import io.quorate.api.client.watch.KeyMonitor;
 import static io.quorate.api.client.rpc.ClientPolicy.Rule.GUARDS_LOCKS;
+
+import com.google.protobuf.ByteString;
+
+import io.quorate.api.client.watch.KeyMonitor;
+import io.quorate.api.proto.mvcc.KeyValue;
+
+import org.jspecify.annotations.Nullable;
+
+import java.util.Optional;
+import java.util.function.BiConsumer;
 
 /**
  * Polls the own key of a {@link LockQueue}, and one key ahead of it. Unlike the {@link QueueWatch},
@@ -40,9 +44,11 @@ final class QueueChecks {
         KeyMonitor.Check check = table.monitor().newCheck(newest.getKey(), newest.getModRevision());
         predecessor = check;
         predecessorName = newest.getKey();
-        transitions.whenDone(check::start, (found, denied) -> {
-            if (predecessor == check) onChange.run();
-        });
+        transitions.whenDone(
+                check::start,
+                (found, denied) -> {
+                    if (predecessor == check) onChange.run();
+                });
     }
 
     void stopPredecessorCheck() {

@@ -1,11 +1,12 @@
 package io.quorate.api.client.lock;
 
-import io.quorate.api.proto.mvcc.KeyValue;
-import io.quorate.api.client.call.Ops;
-import io.quorate.api.proto.Compare;
 import com.google.protobuf.ByteString;
-import io.quorate.api.common.LockKeys;
+
 import io.quorate.api.client.Keys;
+import io.quorate.api.client.call.Ops;
+import io.quorate.api.common.LockKeys;
+import io.quorate.api.proto.Compare;
+import io.quorate.api.proto.mvcc.KeyValue;
 
 /** Applies the layout of {@link LockKeys} to the messages of the client. */
 public final class QueueKeys {

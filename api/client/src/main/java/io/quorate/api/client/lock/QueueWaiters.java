@@ -1,10 +1,10 @@
 package io.quorate.api.client.lock;
 
-import java.util.SequencedSet;
-import java.util.Optional;
 import java.util.ArrayList;
-import java.util.List;
 import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.SequencedSet;
 
 /** The waiters of a {@link LockQueue}, oldest first. Guarded by the queue's {@link Transitions}. */
 final class QueueWaiters {

@@ -1,20 +1,23 @@
 package io.quorate.api.client.lock;
 
-import java.util.Map;
-import io.quorate.api.client.watch.SharedWatchStream;
-import io.quorate.api.proto.WatchCreateRequest;
-import io.quorate.api.proto.ResponseHeader;
-import java.util.HashMap;
 import com.google.protobuf.ByteString;
-import java.util.function.BooleanSupplier;
+
 import io.quorate.api.client.call.History;
-import io.quorate.api.proto.mvcc.KeyValue;
-import org.jspecify.annotations.Nullable;
+import io.quorate.api.client.watch.SharedWatchStream;
 import io.quorate.api.client.watch.WatchMessages;
-import java.util.List;
-import java.util.function.BiConsumer;
-import java.time.Duration;
+import io.quorate.api.proto.ResponseHeader;
+import io.quorate.api.proto.WatchCreateRequest;
 import io.quorate.api.proto.mvcc.Event;
+import io.quorate.api.proto.mvcc.KeyValue;
+
+import org.jspecify.annotations.Nullable;
+
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.BiConsumer;
+import java.util.function.BooleanSupplier;
 
 /**
  * Delivers every deletion under the prefix of a {@link LockQueue} after a read, without a gap. It
@@ -35,7 +38,11 @@ final class QueueWatch {
     private @Nullable Listener running;
     private boolean isLingering;
 
-    QueueWatch(LockTable table, Transitions transitions, ByteString prefix, BiConsumer<List<Event>, ResponseHeader> onDeletions) {
+    QueueWatch(
+            LockTable table,
+            Transitions transitions,
+            ByteString prefix,
+            BiConsumer<List<Event>, ResponseHeader> onDeletions) {
         this.table = table;
         this.transitions = transitions;
         this.prefix = prefix;
@@ -51,9 +58,11 @@ final class QueueWatch {
         if (running != null || table.watches().size() >= table.limits().maxWatches()) return;
         var started = new Listener(read);
         running = started;
-        transitions.whenDone(started.subscription::start, (never, reason) -> {
-            if (running == started) running = null;
-        });
+        transitions.whenDone(
+                started.subscription::start,
+                (never, reason) -> {
+                    if (running == started) running = null;
+                });
     }
 
     void stop() {
@@ -65,10 +74,12 @@ final class QueueWatch {
     void linger(BooleanSupplier isStillUnused) {
         if (isLingering) return;
         isLingering = true;
-        transitions.after(LINGER, () -> {
-            isLingering = false;
-            if (isStillUnused.getAsBoolean()) stop();
-        });
+        transitions.after(
+                LINGER,
+                () -> {
+                    isLingering = false;
+                    if (isStillUnused.getAsBoolean()) stop();
+                });
     }
 
     /** Keeps a deletion that may be newer than the response for which the queue waits. */

@@ -1,14 +1,16 @@
 package io.quorate.api.client.lock;
 
-import java.util.function.BiConsumer;
-import java.util.concurrent.CompletableFuture;
 import io.quorate.api.client.rpc.RpcClient;
+
 import org.jspecify.annotations.Nullable;
-import java.util.function.Supplier;
+
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /**
  * Runs the events of one {@link LockQueue}, one at a time. Its monitor guards the queue and all its
@@ -55,9 +57,13 @@ final class Transitions {
     }
 
     /** Starts work as an effect. Its result or its failure is a later event. */
-    <T> void whenDone(Supplier<CompletableFuture<T>> work, BiConsumer<T, @Nullable Throwable> event) {
+    <T> void whenDone(
+            Supplier<CompletableFuture<T>> work, BiConsumer<T, @Nullable Throwable> event) {
         afterwards(() -> {
-            var unused = work.get().whenComplete((result, failure) -> update(() -> event.accept(result, failure)));
+            var unused =
+                    work.get()
+                            .whenComplete((result, failure) ->
+                                    update(() -> event.accept(result, failure)));
         });
     }
 

@@ -1,10 +1,10 @@
 package io.quorate.api.client.rpc;
 
-import io.quorate.api.tls.x509.InvalidCertificateException;
 import io.quorate.api.client.connection.ClientTlsConfig;
 import io.quorate.api.client.connection.ConnectionException;
 import io.quorate.api.client.connection.ConnectionException.Reason;
 import io.quorate.api.client.endpoint.ClientEndpoint;
+import io.quorate.api.tls.x509.InvalidCertificateException;
 
 import java.io.IOException;
 import java.net.SocketTimeoutException;
@@ -19,8 +19,10 @@ import java.util.regex.Pattern;
  * exception. The JDK reports TLS alerts only in exception messages.
  */
 final class ConnectionFailures {
-    private static final Pattern HOST_NAME_MISMATCH_PATTERN = Pattern.compile("No subject alternative|No name matching");
-    private static final Pattern EXPIRED_PATTERN = Pattern.compile("validity check failed|NotAfter: ");
+    private static final Pattern HOST_NAME_MISMATCH_PATTERN =
+            Pattern.compile("No subject alternative|No name matching");
+    private static final Pattern EXPIRED_PATTERN =
+            Pattern.compile("validity check failed|NotAfter: ");
     private static final Pattern CERTIFICATE_ALERT_PATTERN =
             Pattern.compile("Received fatal alert: (\\w*certificate|unknown_ca)");
     private static final Pattern NOT_TLS_PATTERN =

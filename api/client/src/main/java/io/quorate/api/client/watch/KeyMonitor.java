@@ -39,13 +39,17 @@ import java.util.concurrent.atomic.AtomicInteger;
 public final class KeyMonitor {
     private static final Duration PERIOD = Duration.ofMillis(400);
 
-    /** The default limit on the operations of a transaction. */
-    private static final int BATCH_KEYS = 128;
-
-    private static final int BATCHES_PER_SWEEP = 100;
-
-    /** A sweep starts in every period. It overlaps with those that wait for a slow member. */
-    private static final int MAX_SWEEPS = 8;
+    /**
+     * The limits of a monitor. The simulation uses small ones.
+     *
+     * @param batchKeys by default, the default limit on the operations of a transaction
+     * @param maxSweeps a sweep starts in every period, and overlaps with those that wait for a slow
+     *     member
+     */
+    public record Limits(int batchKeys, int batchesPerSweep, int maxSweeps) {
+        /** The limits of every client. */
+        public static final Limits DEFAULTS = new Limits(128, 100, 8);
+    }
 
     private static final Duration CALL_TIMEOUT = Duration.ofSeconds(3);
 
@@ -93,6 +97,7 @@ public final class KeyMonitor {
     }
 
     private final RpcClient rpc;
+    private final Limits limits;
     private final Set<Check> checks = ConcurrentHashMap.newKeySet();
     private final AtomicBoolean isScheduled = new AtomicBoolean();
     private final AtomicInteger sweepCount = new AtomicInteger();
@@ -100,7 +105,8 @@ public final class KeyMonitor {
     /** Guarded by this. */
     private Iterator<Check> cursor = Collections.emptyIterator();
 
-    public KeyMonitor(RpcClient rpc) {
+    public KeyMonitor(RpcClient rpc, Limits limits) {
+        this.limits = limits;
         this.rpc = rpc;
     }
 
@@ -125,7 +131,7 @@ public final class KeyMonitor {
         synchronized (this) {
             if (!cursor.hasNext()) cursor = checks.iterator();
         }
-        sweep(sweepCount.incrementAndGet() > MAX_SWEEPS ? 0 : BATCHES_PER_SWEEP);
+        sweep(sweepCount.incrementAndGet() > limits.maxSweeps ? 0 : limits.batchesPerSweep);
     }
 
     private void sweep(int remainingBatches) {
@@ -142,7 +148,7 @@ public final class KeyMonitor {
 
     private synchronized List<Check> nextBatch() {
         List<Check> batch = new ArrayList<>();
-        while (batch.size() < BATCH_KEYS && cursor.hasNext()) batch.add(cursor.next());
+        while (batch.size() < limits.batchKeys && cursor.hasNext()) batch.add(cursor.next());
         return batch;
     }
 

@@ -1,6 +1,5 @@
 package io.quorate.api.client.contract;
 
-import io.quorate.api.client.FixedLock;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -12,6 +11,7 @@ import io.grpc.Status;
 import io.quorate.api.client.Client;
 import io.quorate.api.client.Election;
 import io.quorate.api.client.FencedLock;
+import io.quorate.api.client.FixedLock;
 import io.quorate.api.client.HistoryChangedException;
 import io.quorate.api.client.Keys;
 import io.quorate.api.client.LeaderObserver;
@@ -102,7 +102,8 @@ public abstract class CoordinationContract extends ContractBase {
         Task<FencedLock> waiter = fork(() -> other.lock(name));
         List<KeyValue> queue = awaitQueue(2);
 
-        var refusal = assertThrows(RequestFailedException.class, () -> lock.holdFor(Duration.ofHours(2)));
+        var refusal =
+                assertThrows(RequestFailedException.class, () -> lock.holdFor(Duration.ofHours(2)));
 
         assertEquals(Status.Code.ABORTED, refusal.getStatus().getCode());
         assertEquals(queue, awaitQueue(2));

@@ -6,8 +6,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.google.protobuf.ByteString;
 
 import io.grpc.Deadline;
+import io.grpc.Status;
 import io.quorate.api.client.Keys;
 import io.quorate.api.client.LeaseKeepAlive;
+import io.quorate.api.client.RequestFailedException;
 import io.quorate.api.client.call.Ops;
 import io.quorate.api.client.lease.LeaseRenewer;
 import io.quorate.api.client.lease.LeaseSession;
@@ -104,8 +106,31 @@ final class LockSimulationTest {
         Run(long seed, Weakening weakening) {
             random = new Random(seed * 0x9E3779B97F4A7C15L);
             threads = new SimulatedThreads(random);
-            store = new SimulatedStore(random.nextBoolean() ? 1 : 64);
+            store = new SimulatedStore();
             member = new SimulatedMember(store, threads, random, weakening, this::onDeletion);
+        }
+
+        /** Returns the default, or a limit that a small run reaches. */
+        private int limit(int defaultLimit, int min, int max) {
+            return random.nextBoolean() ? defaultLimit : random.nextInt(min, max + 1);
+        }
+
+        private LockLimits lockLimits() {
+            LockLimits defaults = LockLimits.DEFAULTS;
+            return new LockLimits(
+                    limit(defaults.maxEntries(), 4, 12),
+                    limit(defaults.maxLostNames(), 0, 2),
+                    limit(defaults.maxWatches(), 0, 1),
+                    limit(defaults.maxEarlyDeletions(), 0, 1),
+                    limit(defaults.pageKeys(), 1, 2));
+        }
+
+        private KeyMonitor.Limits monitorLimits() {
+            KeyMonitor.Limits defaults = KeyMonitor.Limits.DEFAULTS;
+            return new KeyMonitor.Limits(
+                    limit(defaults.batchKeys(), 1, 2),
+                    limit(defaults.batchesPerSweep(), 1, 2),
+                    limit(defaults.maxSweeps(), 1, 2));
         }
 
         List<String> violations() {
@@ -141,7 +166,8 @@ final class LockSimulationTest {
 
         private final class Process {
             private final RpcClient rpc = threads.connect(member.open());
-            private final LockTable table = new LockTable(rpc, new KeyMonitor(rpc), LockLimits.DEFAULTS);
+            private final LockTable table =
+                    new LockTable(rpc, new KeyMonitor(rpc, monitorLimits()), lockLimits());
             private final LockQueue.Id queue;
             private int arrivals;
             private int lastServed;
@@ -156,8 +182,12 @@ final class LockSimulationTest {
                                 onRenewal -> new LastingLease(lease, new CompletableFuture<>()));
                 queue =
                         random.nextInt(4) == 0
-                                ? new LockQueue.Id(Keys.of("lock"), null, new LockPolicy.CallerLease(lease))
-                                : new LockQueue.Id(Keys.of("lock"), null, new LockPolicy.SessionLease(session));
+                                ? new LockQueue.Id(
+                                        Keys.of("lock"), null, new LockPolicy.CallerLease(lease))
+                                : new LockQueue.Id(
+                                        Keys.of("lock"),
+                                        null,
+                                        new LockPolicy.SessionLease(session));
             }
 
             void start() {
@@ -169,7 +199,15 @@ final class LockSimulationTest {
                 int number = ++arrivals;
                 Deadline noWait = random.nextInt(6) == 0 ? Deadline.after(-1, TimeUnit.DAYS) : null;
                 var waiter = new LockWaiter(ByteString.EMPTY, noWait, null);
-                table.enqueue(queue, waiter);
+                try {
+                    table.enqueue(queue, waiter);
+                } catch (RequestFailedException full) {
+                    check(
+                            full.getStatus().getCode() == Status.Code.RESOURCE_EXHAUSTED,
+                            full.getMessage());
+                    unfinishedCallers--;
+                    return;
+                }
                 if (random.nextInt(6) == 0) within(100, () -> waiter.turn.cancel(false));
                 var unused =
                         waiter.turn.whenComplete((key, failure) -> {

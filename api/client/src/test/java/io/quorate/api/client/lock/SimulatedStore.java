@@ -29,11 +29,8 @@ import java.util.function.Consumer;
 final class SimulatedStore {
     private final List<NavigableMap<ByteString, KeyValue>> revisions = new ArrayList<>();
     private final Set<Long> everOldest = new HashSet<>();
-    private final int pageKeys;
 
-    /** A page has at most this many keys, so that few keys need several pages. */
-    SimulatedStore(int pageKeys) {
-        this.pageKeys = pageKeys;
+    SimulatedStore() {
         for (int i = 0; i < 2; i++) {
             revisions.add(new TreeMap<>(ByteString.unsignedLexicographicalComparator()));
         }
@@ -112,13 +109,14 @@ final class SimulatedStore {
 
     private RangeResponse read(RangeRequest range, NavigableMap<ByteString, KeyValue> keys) {
         long max = range.getMaxCreateRevision();
+        int limit = range.getLimit() == 0 ? Integer.MAX_VALUE : (int) range.getLimit();
         List<KeyValue> found =
                 select(range.getKey(), range.getRangeEnd(), keys).stream()
                         .filter(kv -> max == 0 || kv.getCreateRevision() <= max)
                         .toList();
         return RangeResponse.newBuilder()
-                .addAllKvs(found.subList(0, Math.min(found.size(), pageKeys)))
-                .setMore(found.size() > pageKeys)
+                .addAllKvs(found.subList(0, Math.min(found.size(), limit)))
+                .setMore(found.size() > limit)
                 .build();
     }
 

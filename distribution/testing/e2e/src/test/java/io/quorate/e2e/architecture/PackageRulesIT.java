@@ -1,5 +1,10 @@
 package io.quorate.e2e.architecture;
 
+import static com.tngtech.archunit.base.DescribedPredicate.not;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.INTERFACES;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.assignableTo;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.simpleName;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
@@ -8,6 +13,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.tngtech.archunit.base.DescribedPredicate;
+import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 
@@ -37,6 +44,17 @@ final class PackageRulesIT {
             Pattern.compile("\"/(leases|members|version|raft|downgrade)\\b");
     private static final String SOURCE_DIRECTORY = "src/main/java/io/quorate";
 
+    private static final String CLIENT = "io.quorate.api.client";
+
+    /** The public types of the client that its machinery throws, returns or implements. */
+    private static final DescribedPredicate<JavaClass> CLIENT_VALUES =
+            resideInAPackage(CLIENT)
+                    .and(
+                            assignableTo(Exception.class)
+                                    .or(assignableTo(Record.class))
+                                    .or(INTERFACES)
+                                    .or(simpleName("Keys")));
+
     /** Modules with hand-written main code. */
     private static List<Path> modules;
 
@@ -64,7 +82,23 @@ final class PackageRulesIT {
 
     @Test
     void packagesHaveNoDependencyCycles() {
-        slices().matching("io.quorate.(**)").should().beFreeOfCycles().check(mainClasses);
+        slices().matching("io.quorate.(**)")
+                .should()
+                .beFreeOfCycles()
+                .ignoreDependency(resideInAPackage(CLIENT + ".*"), CLIENT_VALUES)
+                .check(mainClasses);
+    }
+
+    @Test
+    void clientMachineryNeverReachesTheClientOrItsFacades() {
+        noClasses()
+                .that()
+                .resideInAPackage(CLIENT + ".*")
+                .and()
+                .doNotHaveFullyQualifiedName(CLIENT + ".internal.Clients")
+                .should()
+                .dependOnClassesThat(resideInAPackage(CLIENT).and(not(CLIENT_VALUES)))
+                .check(mainClasses);
     }
 
     /** Otherwise the simulator could not replace everything that a member says to its peers. */

@@ -15,18 +15,15 @@ import java.util.List;
  * the first and need another for the rest.
  */
 final class AppendCoalescer {
-    /** The largest heap size of the entries of a merged append; below Raft's message size limit. */
-    static final long MAX_MERGED_BYTES = 512 << 10;
-
     private AppendCoalescer() {}
 
     /** Returns equivalent messages, in the same order for each receiver. */
-    static List<Message> coalesce(List<Message> messages) {
+    static List<Message> coalesce(List<Message> messages, long maxBytes) {
         if (messages.size() < 2) return messages;
         List<Message> result = new ArrayList<>(messages.size());
         for (Message message : messages) {
             int previous = message.type() == MessageType.APP ? lastTo(result, message.to()) : -1;
-            if (previous >= 0 && canMerge(result.get(previous), message)) {
+            if (previous >= 0 && canMerge(result.get(previous), message, maxBytes)) {
                 result.set(previous, merge(result.get(previous), message));
             } else {
                 result.add(message);
@@ -43,12 +40,11 @@ final class AppendCoalescer {
     }
 
     /** A leader never changes its log within a term, so adjacent indexes imply matching terms. */
-    private static boolean canMerge(Message first, Message second) {
+    private static boolean canMerge(Message first, Message second, long maxBytes) {
         return first.type() == MessageType.APP
                 && first.term() == second.term()
                 && first.index() + first.entries().size() == second.index()
-                && Entry.heapBytes(first.entries()) + Entry.heapBytes(second.entries())
-                        <= MAX_MERGED_BYTES;
+                && Entry.heapBytes(first.entries()) + Entry.heapBytes(second.entries()) <= maxBytes;
     }
 
     private static Message merge(Message first, Message second) {

@@ -3,6 +3,7 @@ package io.quorate.engine.node.raft;
 import io.quorate.engine.node.codec.CommandCodec;
 import io.quorate.engine.node.codec.MembershipChangeCodec;
 import io.quorate.engine.node.config.NodeConfig;
+import io.quorate.engine.node.runtime.FlowLimits;
 import io.quorate.engine.node.runtime.NodeRuntime;
 import io.quorate.engine.raft.ProposalDroppedException;
 import io.quorate.engine.raft.RawNode;
@@ -28,12 +29,6 @@ import java.util.function.Predicate;
  * Confined to the Raft thread.
  */
 public final class ProposalQueue {
-    /** Maximum payload of one batch. A batch always takes at least one entry. */
-    private static final long MAX_BATCH_BYTES = 8 << 20;
-
-    /** The same for a batch that is forwarded, which must fit in the leader's receive limit. */
-    private static final long MAX_FORWARDED_BATCH_BYTES = 2 << 20;
-
     private final Deque<Proposal> waitingProposals = new ArrayDeque<>();
     private final TimelineRecorder timelines = new TimelineRecorder();
     private final PendingProposals proposals;
@@ -44,6 +39,7 @@ public final class ProposalQueue {
     private final LongFunction<EtcdError> timeoutError;
     private final long revocationDelayNanos;
     private final LongSupplier nanoTime;
+    private final FlowLimits limits;
     private boolean proposalsPaused;
 
     // The last term whose leader was known, and the time from which it may revoke leases.
@@ -69,6 +65,7 @@ public final class ProposalQueue {
         this.timeoutError = timeoutError;
         this.revocationDelayNanos = revocationDelayNanos;
         this.nanoTime = runtime.nanoTime();
+        this.limits = runtime.limits();
         this.forwardedProposals =
                 new ForwardedProposalBuffer(config.electionTicks(), config.logBufferBytes());
         this.pacer =
@@ -133,7 +130,8 @@ public final class ProposalQueue {
         List<Entry> entries = new ArrayList<>(waitingProposals.size());
         List<Proposal> batch = new ArrayList<>(waitingProposals.size());
         long bytes = 0;
-        long maxBytes = raftState.isLeader() ? MAX_BATCH_BYTES : MAX_FORWARDED_BATCH_BYTES;
+        long maxBytes =
+                raftState.isLeader() ? limits.maxBatchBytes() : limits.maxForwardedBatchBytes();
         while (!waitingProposals.isEmpty() && (bytes < maxBytes || batch.isEmpty())) {
             Proposal proposal = waitingProposals.poll();
             // Skip proposals that have already timed out.

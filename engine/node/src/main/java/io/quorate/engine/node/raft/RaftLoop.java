@@ -4,6 +4,7 @@ import static java.lang.System.Logger.Level.INFO;
 
 import io.quorate.api.common.LogFields;
 import io.quorate.engine.node.runtime.EventLoop;
+import io.quorate.engine.node.runtime.FlowLimits;
 import io.quorate.engine.node.runtime.Mailbox;
 import io.quorate.engine.node.snapshot.ReceivedSnapshot;
 import io.quorate.engine.node.storage.LogWriteQueue;
@@ -84,9 +85,7 @@ import java.util.function.LongSupplier;
 public final class RaftLoop implements EventLoop {
     private static final System.Logger LOG = LogFields.logger("io.quorate.engine.node");
 
-    /** Limits the writes and responses that peers can queue behind a stalled or full disk. */
-    private static final int MAX_WRITE_BACKLOG = 1 << 14;
-
+    private final FlowLimits limits;
     private final Mailbox<RaftEvent> mailbox;
     private final InboundThrottle throttle;
     private final LongSupplier nanoTime;
@@ -134,7 +133,9 @@ public final class RaftLoop implements EventLoop {
             ReadIndexQueue reads,
             PeerOutbox peers,
             ModeControllers modes,
+            FlowLimits limits,
             Callbacks callbacks) {
+        this.limits = limits;
         this.mailbox = inbox.mailbox;
         this.throttle = inbox.throttle;
         this.nanoTime = inbox.nanoTime;
@@ -322,7 +323,7 @@ public final class RaftLoop implements EventLoop {
             raftState.onLeaderContact();
         }
         witness.onMessage(message);
-        if (writes.backlog() >= MAX_WRITE_BACKLOG && mayWaitForLog(message)) return;
+        if (writes.backlog() >= limits.maxWriteBacklog() && mayWaitForLog(message)) return;
         // Even an empty append, because a response would make the leader send the entries again.
         if (message.type() == MessageType.APP && raftState.isReplicationPaused()) return;
         if (message.type() == MessageType.TIMEOUT_NOW && raftState.isOutOfSpace()) return;
@@ -528,7 +529,8 @@ public final class RaftLoop implements EventLoop {
             reads.confirm(read, raftState.applied().index());
         }
         List<Message> requests = voteRequests(ready);
-        for (Message message : AppendCoalescer.coalesce(ready.messages())) {
+        for (Message message :
+                AppendCoalescer.coalesce(ready.messages(), limits.maxMergedBytes())) {
             if (message.to() == RawNode.APPEND_THREAD) {
                 log.write(requests.isEmpty() ? message : withVoteRequests(message, requests));
             } else if (message.type() == MessageType.VOTE) {

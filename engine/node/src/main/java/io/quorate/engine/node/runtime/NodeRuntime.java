@@ -5,8 +5,8 @@ import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
 
 /**
- * The clocks, randomness and threads that a member uses. The simulator replaces them to run members
- * deterministically.
+ * The clocks, randomness, threads and limits that a member uses. The simulator replaces them to run
+ * members deterministically.
  *
  * @param nanoTime a monotonic clock in nanoseconds, for timeouts and durations
  * @param wallClock the time of day, for request IDs and the expiry of JSON Web Tokens
@@ -19,7 +19,18 @@ public record NodeRuntime(
         InstantSource wallClock,
         Ticker ticker,
         RandomGenerator random,
-        Workers workers) {
+        Workers workers,
+        FlowLimits limits) {
+    /** Creates a runtime with the default limits. */
+    public NodeRuntime(
+            LongSupplier nanoTime,
+            InstantSource wallClock,
+            Ticker ticker,
+            RandomGenerator random,
+            Workers workers) {
+        this(nanoTime, wallClock, ticker, random, workers, FlowLimits.DEFAULTS);
+    }
+
     /** Returns a runtime with the system clocks and real threads. */
     public static NodeRuntime system() {
         return new NodeRuntime(

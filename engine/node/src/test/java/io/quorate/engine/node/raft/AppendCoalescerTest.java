@@ -1,9 +1,8 @@
 package io.quorate.engine.node.raft;
 
-import static io.quorate.engine.node.raft.AppendCoalescer.coalesce;
-
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.quorate.engine.node.runtime.FlowLimits;
 import io.quorate.engine.raft.protocol.Entry;
 import io.quorate.engine.raft.protocol.EntryId;
 import io.quorate.engine.raft.protocol.EntryType;
@@ -16,6 +15,7 @@ import java.util.List;
 import java.util.stream.LongStream;
 
 class AppendCoalescerTest {
+    private static final long MAX_BYTES = FlowLimits.DEFAULTS.maxMergedBytes();
     private static final long TERM = 3;
     private static final byte[] DATA = new byte[1 << 10];
 
@@ -59,7 +59,7 @@ class AppendCoalescerTest {
         Message laterTerm =
                 MessageFactory.append(2, 1, TERM + 1, new EntryId(TERM, 7), List.of(), 4);
         Message heartbeat = MessageFactory.heartbeat(2, 1, TERM, 4, new byte[0]);
-        long fullCount = AppendCoalescer.MAX_MERGED_BYTES / DATA.length;
+        long fullCount = MAX_BYTES / DATA.length;
         for (List<Message> messages :
                 List.of(
                         List.of(first, append(2, 8, 9, 4)),
@@ -70,5 +70,9 @@ class AppendCoalescerTest {
                         List.of(first, append(2, 7, 7 + fullCount, 4)))) {
             assertEquals(messages, coalesce(messages));
         }
+    }
+
+    private static List<Message> coalesce(List<Message> messages) {
+        return AppendCoalescer.coalesce(messages, MAX_BYTES);
     }
 }

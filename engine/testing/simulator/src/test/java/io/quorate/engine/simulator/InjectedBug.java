@@ -106,13 +106,9 @@ enum InjectedBug {
                     "if (id.index() <= committed || id.term() == 0 || !matches(id)) return false;",
                     "if (id.index() <= committed || id.term() == 0) return false;"),
             new Mutant.Edit(
-                    "node/src/main/java/io/quorate/engine/node/NodeComponents.java",
-                    "MAX_MESSAGE_BYTES = 1 << 20;",
-                    "MAX_MESSAGE_BYTES = 0;"),
-            new Mutant.Edit(
-                    "node/src/main/java/io/quorate/engine/node/raft/AppendCoalescer.java",
-                    "MAX_MERGED_BYTES = 512 << 10;",
-                    "MAX_MERGED_BYTES = 0;")),
+                    "node/src/main/java/io/quorate/engine/node/runtime/FlowLimits.java",
+                    "(8 << 20, 1 << 20,",
+                    "(8 << 20, 0,")),
     VOTE_FOR_AN_OLDER_LOG(
             3,
             "raft/src/main/java/io/quorate/engine/raft/Raft.java",

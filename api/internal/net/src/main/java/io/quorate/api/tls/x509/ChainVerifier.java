@@ -1,6 +1,7 @@
 package io.quorate.api.tls.x509;
 
 import io.quorate.api.tls.x509.InvalidCertificateException.Kind;
+
 import org.jspecify.annotations.Nullable;
 
 import java.security.GeneralSecurityException;
@@ -104,8 +105,8 @@ public final class ChainVerifier {
         checkExtensionsAndValidity(leaf);
         Optional<String> mismatch = HostNameMatcher.findMismatch(leaf, hosts);
         if (mismatch.isPresent()) {
-throw new InvalidCertificateException(Kind.HOST_NAME_MISMATCH, mismatch.get(), leaf);
-}
+            throw new InvalidCertificateException(Kind.HOST_NAME_MISMATCH, mismatch.get(), leaf);
+        }
         boolean valid =
                 trustedCertificates.contains(leaf)
                         ? isValidChain(List.of(leaf))
@@ -114,7 +115,9 @@ throw new InvalidCertificateException(Kind.HOST_NAME_MISMATCH, mismatch.get(), l
         if (valid) return;
         if (chainError != null) throw chainError;
         throw new InvalidCertificateException(
-                Kind.UNKNOWN_AUTHORITY, "x509: certificate signed by unknown authority" + rejectedIssuerHint, leaf);
+                Kind.UNKNOWN_AUTHORITY,
+                "x509: certificate signed by unknown authority" + rejectedIssuerHint,
+                leaf);
     }
 
     /** Rejects certificates that Go's parser or TLS stack would reject. */
@@ -265,7 +268,8 @@ throw new InvalidCertificateException(Kind.HOST_NAME_MISMATCH, mismatch.get(), l
         Instant notAfter = certificate.getNotAfter().toInstant();
         if (now.isBefore(notBefore) || now.isAfter(notAfter)) {
             throw new InvalidCertificateException(
-                    Kind.EXPIRED, "x509: certificate has expired or is not yet valid: current time %s is %s %s"
+                    Kind.EXPIRED,
+                    "x509: certificate has expired or is not yet valid: current time %s is %s %s"
                             .formatted(
                                     now.truncatedTo(ChronoUnit.SECONDS),
                                     now.isBefore(notBefore) ? "before" : "after",

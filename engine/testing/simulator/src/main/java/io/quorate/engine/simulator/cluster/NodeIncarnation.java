@@ -89,7 +89,12 @@ final class NodeIncarnation implements NodeListener, Workers {
                         metrics,
                         this,
                         new NodeRuntime(
-                                this::nanoTime, this::wallClock, this::startTicker, random, this));
+                                this::nanoTime,
+                                this::wallClock,
+                                this::startTicker,
+                                random,
+                                this,
+                                cluster.limits));
         this.lastTerm = node.cluster().term();
         checkRecoveredState();
         machine.openWatch(this);

@@ -7,6 +7,7 @@ import io.quorate.engine.node.Node;
 import io.quorate.engine.node.NodeApi;
 import io.quorate.engine.node.membership.ExistingCluster;
 import io.quorate.engine.node.membership.MemberIds;
+import io.quorate.engine.node.runtime.FlowLimits;
 import io.quorate.engine.simulator.scenario.Scenario;
 import io.quorate.engine.simulator.scenario.SimulationResult;
 import io.quorate.engine.simulator.storage.MemoryStableStorage;
@@ -63,6 +64,9 @@ public final class SimulatedCluster {
     private boolean finalWriteDone;
     private boolean runsCopies;
 
+    /** A scripted test keeps the defaults. */
+    FlowLimits limits = FlowLimits.DEFAULTS;
+
     /** Whether the members that join run with {@code --replica}. */
     boolean hasReplicas;
 
@@ -89,6 +93,7 @@ public final class SimulatedCluster {
                         || scenario == Scenario.AUTOMATION_WITH_WITNESS
                         || scenario == Scenario.DIVERGENCE
                         || (scenario == Scenario.COPY && CopyRun.Layout.of(seed).hasWitness));
+        if (scenario != Scenario.RELIABLE) limits = SimulationSettings.limitsOf(seed);
         runsCopies = scenario == Scenario.COPY;
         mayDiverge = scenario == Scenario.DIVERGENCE;
         hasReplicas =

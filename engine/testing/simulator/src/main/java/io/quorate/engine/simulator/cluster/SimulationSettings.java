@@ -1,10 +1,12 @@
 package io.quorate.engine.simulator.cluster;
 
+import io.quorate.engine.node.runtime.FlowLimits;
 import io.quorate.engine.simulator.scenario.CrashPoint;
 import io.quorate.engine.simulator.scenario.Scenario;
 
 import java.util.List;
 import java.util.Map;
+import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
@@ -86,6 +88,17 @@ public record SimulationSettings(
                     generalSettings.withAutomaticMembership(random);
             case RELIABLE, COPY -> generalSettings.withReliableNetwork(3);
         };
+    }
+
+    /** Returns limits of which each is the default, or so small that a run reaches it. */
+    static FlowLimits limitsOf(long seed) {
+        var random = new SplittableRandom(~seed);
+        FlowLimits defaults = FlowLimits.DEFAULTS;
+        return new FlowLimits(
+                random.nextInt(4) == 0 ? random.nextInt(512) : defaults.maxBatchBytes(),
+                random.nextInt(4) == 0 ? random.nextInt(512) : defaults.maxMessageBytes(),
+                random.nextInt(4) == 0 ? random.nextInt(1, 9) : defaults.maxInflightMessages(),
+                random.nextInt(4) == 0 ? random.nextInt(2, 17) : defaults.maxWriteBacklog());
     }
 
     /** Leaves changes of the voters to the {@link WitnessNemesis}. */

@@ -1,10 +1,10 @@
 package io.quorate.engine.service.v3.concurrency;
 
-import io.quorate.api.common.LockKeys;
 import com.google.protobuf.ByteString;
 
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
+import io.quorate.api.common.LockKeys;
 import io.quorate.api.proto.Compare;
 import io.quorate.api.proto.Compare.CompareResult;
 import io.quorate.api.proto.Compare.CompareTarget;
