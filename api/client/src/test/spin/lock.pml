@@ -9,7 +9,7 @@
  *   - A request gets no answer. It is applied at any later time, even after its retry, or never.
  *   - An operator deletes one key, or all keys in one revision.
  *
- * Not modeled: leases and their expiry, restores, values, other keys under the prefix, the order of a
+ * Not modeled: the expiry of leases, restores, values, other keys under the prefix, the order of a
  * client's waiters, concurrent fenced writes of one holder, and the threads that run a queue's effects.
  */
 
@@ -64,6 +64,7 @@ typedef Queue {
     byte callers, waiters;
     /* LockKey. "token" is its create revision, or 0 while that is unknown. */
     byte key = NO_KEY, token;
+    /* Whether its presence is not ABSENT. */
     bool mayExist;
     /* The key that a hand-over releases. */
     byte oldKey = NO_KEY, oldToken;
@@ -81,7 +82,8 @@ typedef Queue {
 }
 Queue queue[2];
 
-/* LockTable: sets of keys. The keys in "inWindow" are reserved only because of late writes. */
+/* LockTable: sets of keys. "mayReappear" is LockKey.hasPendingWrite.
+ * The keys in "inWindow" are reserved only because of late writes. */
 byte reserved, mayReappear, inWindow;
 /* The create revision at which the monitor has found such a key. */
 byte reappeared[KEYS];
