@@ -1,18 +1,19 @@
-# Follows docs/getting-started/install.md and docs/operations/installation-scripts.md on hardened hosts.
+# Follows docs/getting-started/install.md, docs/operations/manual-setup.md and
+# docs/operations/installation-scripts.md on hardened hosts.
 
 install_encrypted_member() {
   create "$1" trixie
   harden "$1"
   follow "$1" $install_guide Tarball 1
-  follow "$1" $install_guide 'Run under systemd' 1
+  follow "$1" operations/manual-setup.md 'Run under systemd' 1
   on "$1" 'cp /share/pki/{ca.pem,server.*} /etc/etcd'
-  follow "$1" $install_guide 'Run under systemd' 2
+  follow "$1" operations/manual-setup.md 'Run under systemd' 2
   local page=(operations/encryption.md 'Encrypt a member') commands
   commands=$(block "${page[@]}" 1)
   on "$1" "${commands/0.1.0/$version}"
   follow "$1" "${page[@]}" 2
   on "$1" "echo '$(block "${page[@]}" 4)' >>/etc/etcd/etcd.conf"
-  follow "$1" $install_guide 'Run under systemd' 3
+  follow "$1" operations/manual-setup.md 'Run under systemd' 3
 }
 
 # Fails unless the member on the host $1 runs the release $2 with its AOT cache, encrypted, on the backend $3.
