@@ -19,7 +19,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/** Runs the README's Java program and its four uses. {@code .ci/run} runs its other commands. */
+/** Runs the README's Java program and the page "Four uses". {@code .ci/run} runs the rest. */
 @Tag("ci")
 final class ReadmeUsesIT {
     private static final Path SOURCES = Path.of(System.getProperty("quorate.base", ""));
@@ -62,13 +62,9 @@ final class ReadmeUsesIT {
 
     @Test
     void oneMemberKeepsItsDataThroughAllUses() throws IOException {
-        String readme = Files.readString(SOURCES.resolve("README.md"));
+        String page = Files.readString(SOURCES.resolve("docs/getting-started/four-uses.md"));
         List<String> blocks =
-                SHELL_BLOCK
-                        .matcher(readme.substring(readme.indexOf("## Four uses")))
-                        .results()
-                        .map(block -> block.group(1))
-                        .toList();
+                SHELL_BLOCK.matcher(page).results().map(block -> block.group(1)).toList();
         assertEquals(4, blocks.size());
         Files.createSymbolicLink(
                 directory.resolve("distribution"), SOURCES.resolve("distribution"));
