@@ -35,7 +35,7 @@ final class ClockIT {
                     "io/quorate/engine/node/runtime/NodeRuntime",
                     "io/quorate/engine/service/v3/V3Services",
                     // Tells an operator when a lock was requested. No decision depends on it.
-                    "io/quorate/api/client/OwnerLabel",
+                    "io/quorate/api/client/lock/OwnerLabel",
                     // Log timestamps.
                     "io/quorate/etcd/logging/Log",
                     "io/quorate/gateway/GatewayLog",
