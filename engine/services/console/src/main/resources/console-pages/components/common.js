@@ -1,7 +1,7 @@
 // Basic components shared by all screens.
 import { useDraft } from '../core/drafts.js';
 import { escapeBytes, number, pluralize } from '../core/text.js';
-import { html, link, useAction, useLayoutEffect, useRef, useState } from '../core/hooks.js';
+import { html, link, useAction, useEvent, useLayoutEffect, useRef, useState } from '../core/hooks.js';
 
 const circle = (x, y, r) => `M${x - r} ${y}a${r} ${r} 0 1 0 ${2 * r} 0a${r} ${r} 0 1 0 ${-2 * r} 0`;
 const ICONS = {
@@ -43,7 +43,7 @@ export const Icon = ({ name }) => html`<svg class="icon" viewBox="0 0 24 24" ari
 export const Badge = ({ tone = '', children }) => html`<span class="badge ${tone}">${children}</span>`;
 export const Empty = ({ children }) => html`<p class="empty">${children}</p>`;
 export const ErrorMessage = ({ error }) => error && html`<p class="note bad" role="alert">${describeError(error)}</p>`;
-export const KeyLink = ({ name }) => html`<a class="mono" href=${link('keys', name)}>${escapeBytes(name)}</a>`;
+export const KeyLink = ({ name }) => html`<a class="mono wrap" href=${link('keys', name)}>${escapeBytes(name)}</a>`;
 export const Meter = ({ ratio }) => html`<span class="meter"><span style=${{ width: `${Math.min(100, ratio * 100)}%` }} /></span>`;
 
 export const Heading = ({ title, description, children }) => html`
@@ -59,14 +59,18 @@ export const QueryResult = ({ result, children }) => html`
     ${result.data ? children(result.data) : !result.error && html`<p class="empty loading">Loading…</p>`}
   </div>`;
 
-/** Each row is an array of cells. With `wrap`, a narrow screen shows the cells of a row on several lines. */
-export function Table({ columns, rows, empty, wrap }) {
+/**
+ * Each row is an array of cells. With `wrap`, a narrow screen shows the cells of a row on several lines.
+ * Rows with buttons need `rowKeys`, or the keyboard focus would pass to another row when the rows change.
+ */
+export function Table({ columns, rows, rowKeys, empty, wrap }) {
   if (!rows.length) return html`<${Empty}>${empty}<//>`;
+  const cell = (content, i) => html`<td data-column=${columns?.[i]}>${content}</td>`;
   return html`
     <div class="scroll">
       <table class=${wrap && 'wrapping'}>
         ${columns && html`<thead><tr>${columns.map(name => html`<th>${name}</th>`)}</tr></thead>`}
-        <tbody>${rows.map(cells => html`<tr>${cells.map((cell, i) => html`<td data-column=${columns?.[i]}>${cell}</td>`)}</tr>`)}</tbody>
+        <tbody>${rows.map((cells, i) => html`<tr key=${rowKeys?.[i]}>${cells.map(cell)}</tr>`)}</tbody>
       </table>
     </div>`;
 }
@@ -109,7 +113,7 @@ export const TypeToConfirm = ({ text }) => html`
  */
 export function Confirm({ title, confirmLabel, busyLabel, danger, disabled, action, onStop, onClose, children }) {
   const dialog = useRef();
-  // A text area holds a draft. Escape asks once before it discards that.
+  // A text area holds a draft. Only Cancel discards that, and Escape does not.
   const [draft, setDraft] = useState(null);
   const submit = useAction(async event => {
     const result = await action(event.target);
@@ -122,9 +126,15 @@ export function Confirm({ title, confirmLabel, busyLabel, danger, disabled, acti
   const cancel = event => {
     event.preventDefault();
     if (canStop) onStop();
-    else if (event.type === 'cancel' && draft === 'typed') setDraft('warned');
+    else if (event.type === 'cancel' && draft !== null) setDraft('warned');
     else dialog.current.close();
   };
+  // A browser does not let a page prevent two cancel events in a row, so the key itself must be prevented.
+  useEvent('keydown', event => {
+    if (event.key !== 'Escape' || draft === null) return;
+    event.preventDefault();
+    setDraft('warned');
+  });
   const cancelLabel = canStop ? 'Stop' : submit.result || submit.busy || !action ? 'Close' : 'Cancel';
   // The cancel event of a file input bubbles, and must not close the dialog.
   return html`

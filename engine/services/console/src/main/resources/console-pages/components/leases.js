@@ -2,7 +2,7 @@
 import { query, rpc, stream } from '../core/api.js';
 import { formatLeaseId, parseLeaseId } from '../core/leases.js';
 import { duration, pluralize } from '../core/text.js';
-import { html, usePagedQuery } from '../core/hooks.js';
+import { html, POLL_MILLIS, usePagedQuery } from '../core/hooks.js';
 import { Confirm, KeyLink, KeySample, QueryResult, ShowMore } from './common.js';
 
 export function GrantLease({ onClose }) {
@@ -43,7 +43,9 @@ const KeyList = ({ pages }) => html`
   <//>`;
 
 export const LeaseKeys = ({ lease: { id }, onClose }) => html`
-  <${Confirm} title="Keys of lease ${id}" onClose=${onClose}><${KeyList} pages=${usePagedQuery('lease-keys', { id })} /><//>`;
+  <${Confirm} title="Keys of lease ${id}" onClose=${onClose}>
+    <${KeyList} pages=${usePagedQuery('lease-keys', { id }, null, POLL_MILLIS)} />
+  <//>`;
 
 export function RevokeLease({ lease: { id }, onClose }) {
   const pages = usePagedQuery('lease-keys', { id });

@@ -1,8 +1,8 @@
 // The locks and elections, and the dialog that breaks one.
 import { rpc } from '../core/api.js';
 import { duration, escapeBytes, excerpt, fromText, number } from '../core/text.js';
-import { html, link, useDialog, usePagedQuery, useState } from '../core/hooks.js';
-import { Badge, Card, Checkbox, Confirm, Empty, QueryResult, RowAction, ShowMore, Table } from './common.js';
+import { html, link, POLL_MILLIS, useDialog, usePagedQuery, useState } from '../core/hooks.js';
+import { Badge, Card, Confirm, Empty, KeyLink, QueryResult, RowAction, ShowMore, Table } from './common.js';
 
 // The value that the Java client gives to the key of a lock.
 const OWNER_LABEL = /^owner=(.*) requested=(\S+)$/s;
@@ -19,24 +19,24 @@ function describe({ value, lease, createRevision }) {
     : { owner: excerpt(owner), age };
 }
 
-export function Locks({ filter, pollMillis }) {
-  const [contended, setContended] = useState(false);
+export function Locks({ filter }) {
   const [longQueues, setLongQueues] = useState(false);
-  const request = { text: btoa(fromText(filter)), contended, claims: longQueues ? CLAIMS_MAX : 0 };
-  const pages = usePagedQuery('queues', request, null, pollMillis);
+  const pages = usePagedQuery('queues', { text: btoa(fromText(filter)), claims: longQueues ? CLAIMS_MAX : 0 }, null, POLL_MILLIS);
   const [dialog, open] = useDialog(pages.reload);
   const onExpand = !longQueues && (() => setLongQueues(true));
+  // A lock whose last waiter leaves between two pages is on both.
+  const distinct = rows => [...new Map(rows.map(queue => [queue.key, queue])).values()];
+  const card = queue => html`<${LockQueue} key=${queue.key} queue=${queue} open=${open} onExpand=${onExpand} />`;
   return html`
-    <${Checkbox} name="contended" checked=${contended} onChange=${() => setContended(!contended)}>Only locks with waiters<//>
     <${QueryResult} result=${pages}>${({ rows }) => rows.length
-      ? html`<div class="grid two">${rows.map(queue => html`<${LockQueue} queue=${queue} open=${open} onExpand=${onExpand} />`)}</div>`
-      : html`<div class="card"><${Empty}>No ${filter || contended ? 'matching ' : ''}locks or elections found.<//></div>`}
+      ? html`<div class="grid two">${distinct(rows).map(card)}</div>`
+      : html`<div class="card"><${Empty}>No ${filter ? 'matching ' : ''}locks or elections found.<//></div>`}
     <//>
     <div class="contents"><${ShowMore} pages=${pages} /></div>
     ${dialog}`;
 }
 
-function LockQueue({ queue: { key, length, claims, breakable }, open, onExpand }) {
+function LockQueue({ queue: { key, length, claims, blockedBy, breakable }, open, onExpand }) {
   const name = escapeBytes(atob(key).slice(0, -1));
   const title = html`<span class="mono">${name}</span>`;
   if (!claims.length) {
@@ -46,17 +46,22 @@ function LockQueue({ queue: { key, length, claims, breakable }, open, onExpand }
   const row = (claim, i) => {
     const { owner, age } = describe(claim);
     return [
-      i ? html`<${Badge}>waiting<//>` : html`<${Badge} tone="good">${isElection ? 'leader' : 'holder'}<//>`,
+      i || blockedBy ? html`<${Badge}>waiting<//>` : html`<${Badge} tone="good">${isElection ? 'leader' : 'holder'}<//>`,
       html`<a class="mono wrap" href=${link('keys', atob(claim.key))}>${owner}</a>`,
       html`<small>${age}</small>`,
     ];
   };
   const aside = html`
-    <small>${isElection ? 'election' : 'lock'} · ${number(length - 1)} waiting</small>
+    <small>${isElection ? 'election' : 'lock'} · ${number(blockedBy ? length : length - 1)} waiting</small>
     ${breakable && html`<${RowAction} label="Break" of=${name} onClick=${() => open(BreakLock, { name, holder: claims[0] })} />`}`;
   const omitted = length - claims.length;
   return html`
     <${Card} title=${title} aside=${aside}>
+      ${blockedBy && html`
+        <p class="body warn-text">
+          The first client waits until the older key <${KeyLink} name=${atob(blockedBy)} /> is gone, because etcd's clients
+          wait for all keys under this name.${isElection && ' A candidate of the Java client does not, and is the leader.'}
+        </p>`}
       <${Table} wrap rows=${claims.map(row)} />
       ${omitted > 0 && html`<button class="item more" disabled=${!onExpand} onClick=${onExpand}>and ${number(omitted)} more</button>`}
     <//>`;

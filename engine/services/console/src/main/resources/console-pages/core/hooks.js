@@ -8,6 +8,9 @@ export * from '../lib/standalone.module.js';
 
 const DEBOUNCE_MILLIS = 200;
 
+/** How often a screen looks for changes, and how soon it repeats a query during an outage. */
+export const POLL_MILLIS = 3000;
+
 /** Returns the URL fragment for a screen and an optional key or prefix. */
 export const link = (screen, keyOrPrefix) => `#${screen}${keyOrPrefix ? '=' + keyOrPrefix.replace(/[^\w/.-]/g, c => `%${hex(c)}`) : ''}`;
 export const navigate = (screen, keyOrPrefix) => location.assign(link(screen, keyOrPrefix));
@@ -47,8 +50,10 @@ export function useTask(task, inputs) {
 }
 
 /**
- * Calls load(signal) and returns {data, error, reload}. Results for earlier inputs are discarded. If pollMillis is set, polls at
- * that interval while the tab is visible. After an error, the last data is kept, unless the user may no longer see it.
+ * Calls load(signal) and returns {data, error, reload, replace}. Results for earlier inputs are discarded. If pollMillis is set,
+ * polls at that interval while the tab is visible. Otherwise, it repeats only a call that has failed because of an outage.
+ * After an error, the last data is kept, unless it is gone or the user may no longer see it.
+ * replace(data) shows data that the caller knows to be newer, and reloads.
  */
 export function useQuery(load, inputs, pollMillis) {
   const result = useMemo(() => ({}), inputs);
@@ -58,10 +63,10 @@ export function useQuery(load, inputs, pollMillis) {
     while (!signal.aborted) {
       const outcome = await load(signal).then(data => ({ data, error: null }), error => ({ error }));
       if (signal.aborted) return;
-      Object.assign(result, outcome, outcome.error?.status === 403 && { data: undefined });
+      Object.assign(result, outcome, [403, 404].includes(outcome.error?.status) && { data: undefined });
       redraw({});
-      if (!pollMillis) return;
-      do await sleep(pollMillis);
+      if (!pollMillis && !outcome.error?.isUnreachable && outcome.error?.status !== 503) return;
+      do await sleep(pollMillis ?? POLL_MILLIS);
       while (document.hidden);
     }
   }, [result, attempt]);
@@ -69,8 +74,12 @@ export function useQuery(load, inputs, pollMillis) {
     result.error = null;
     setAttempt({});
   };
+  const replace = data => {
+    result.data = data;
+    reload();
+  };
   useEvent('login', reload);
-  return { ...result, reload };
+  return { ...result, reload, replace };
 }
 
 /**

@@ -1,5 +1,7 @@
 // HTTP requests that fail instead of waiting for a member that has stopped responding.
 const TIMEOUT_MILLIS = 30_000;
+const UNREACHABLE =
+  'Cannot reach the member, or it does not answer. Check that it is running and has a leader, or open the console of another member.';
 
 /**
  * Like fetch, but fails if the member sends nothing for timeoutMillis, unless that is 0.
@@ -12,7 +14,7 @@ export async function send(url, { signal, timeoutMillis = TIMEOUT_MILLIS, ...opt
     try {
       return await step;
     } catch {
-      throw new Error('Cannot reach the member, or it does not answer. Check that it is running and has a leader, or open the console of another member.');
+      throw Object.assign(new Error(UNREACHABLE), { isUnreachable: true });
     } finally {
       clearTimeout(timer);
     }

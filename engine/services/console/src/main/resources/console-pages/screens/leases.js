@@ -1,28 +1,26 @@
 import { duration, fromText, number } from '../core/text.js';
-import { html, useDebounced, useDialog, usePagedQuery, useQuery, useState } from '../core/hooks.js';
+import { html, POLL_MILLIS, useDebounced, useDialog, usePagedQuery, useQuery, useState } from '../core/hooks.js';
 import { Card, EscapeHint, Heading, KeyLink, Meter, QueryResult, RowAction, ShowMore, Table } from '../components/common.js';
 import { GrantLease, LeaseKeys, RenewLease, RevokeLease } from '../components/leases.js';
 import { Locks } from '../components/locks.js';
 
-const POLL_MILLIS = 3000;
 const COLUMNS = ['ID', 'Remaining TTL', 'Granted TTL', 'Keys', ''];
 
 export default function Leases({ session }) {
   const [text, setText] = useState('');
-  const filter = useDebounced(text);
+  // A pasted ID may have spaces around it, or the prefix 0x.
+  const filter = useDebounced(text.match(/^\s*(?:0x)?([\da-f]+)\s*$/i)?.[1] ?? text);
   return html`
     <${Heading} title="Leases & locks" description="Lock holders, election leaders, waiters and lease TTLs.">
       <input type="search" aria-label="Search" placeholder="Lock, key or lease ID" value=${text} onInput=${e => setText(e.target.value)} />
     <//>
     <${EscapeHint} text=${text} />
-    <div class="contents"><${Locks} filter=${filter} pollMillis=${POLL_MILLIS} /></div>
+    <div class="contents"><${Locks} filter=${filter} /></div>
     <${LeaseTable} filter=${filter} isRoot=${session.root} />`;
 }
 
 function LeaseTable({ filter, isRoot }) {
-  // A pasted ID may have spaces around it, or the prefix 0x.
-  const text = filter.match(/^\s*(?:0x)?([\da-f]+)\s*$/i)?.[1] ?? filter;
-  const pages = usePagedQuery('leases', { text: btoa(fromText(text)), decimal: text }, null, POLL_MILLIS);
+  const pages = usePagedQuery('leases', { text: btoa(fromText(filter)), decimal: filter }, null, POLL_MILLIS);
   const { data: now = 0 } = useQuery(async () => performance.now(), [], 500);
   const [dialog, open] = useDialog(pages.reload);
   const row = lease => {
@@ -48,7 +46,7 @@ function LeaseTable({ filter, isRoot }) {
   return html`
     <${Card} title="Leases" aside=${html`<button onClick=${() => open(GrantLease)}>New lease…</button>`}>
       <${QueryResult} result=${pages}>
-        ${({ rows }) => html`<${Table} wrap columns=${COLUMNS} rows=${rows.map(row)} empty=${empty} />`}
+        ${({ rows }) => html`<${Table} wrap columns=${COLUMNS} rows=${rows.map(row)} rowKeys=${rows.map(lease => lease.id)} empty=${empty} />`}
       <//>
       <${ShowMore} pages=${pages} />
     <//>

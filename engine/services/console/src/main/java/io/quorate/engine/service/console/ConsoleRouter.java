@@ -10,6 +10,7 @@ import io.quorate.engine.auth.Passwords;
 import io.quorate.engine.node.NodeApi;
 import io.quorate.engine.service.console.keys.BusyPrefixesQuery;
 import io.quorate.engine.service.console.keys.ChildrenQuery;
+import io.quorate.engine.service.console.keys.HistorySizeQuery;
 import io.quorate.engine.service.console.keys.KeyHistoryQuery;
 import io.quorate.engine.service.console.keys.LargePrefixesQuery;
 import io.quorate.engine.service.console.keys.LeaseKeysQuery;
@@ -106,7 +107,10 @@ final class ConsoleRouter {
                         node.cluster(), node.maintenance(), node.kv(), serverInfo, metrics, clock);
         var support = new SupportQueries(serverInfo, host.support());
         return Map.ofEntries(
-                Map.entry("session", context -> AccountQueries.session(context, serverInfo)),
+                Map.entry(
+                        "session",
+                        QueryHandler.aboutAccounts(
+                                context -> AccountQueries.session(context, serverInfo))),
                 Map.entry(
                         "accounts", QueryHandler.aboutAccounts(AccountQueries::listUsersAndRoles)),
                 Map.entry("logout", new LogoutQuery(node.auth())),
@@ -117,6 +121,7 @@ final class ConsoleRouter {
                 Map.entry("children", new ChildrenQuery(keys)),
                 Map.entry("search", new SearchQuery(keys)),
                 Map.entry("history", new KeyHistoryQuery(keys)),
+                Map.entry("history-size", new HistorySizeQuery(keys)),
                 Map.entry("large-prefixes", new LargePrefixesQuery(keys)),
                 Map.entry(
                         "busy-prefixes", new BusyPrefixesQuery(keys, node.maintenance().storage())),

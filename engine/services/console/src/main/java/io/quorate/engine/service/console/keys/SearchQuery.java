@@ -79,7 +79,7 @@ public record SearchQuery(KvReader reader) implements QueryHandler {
                 next = Optional.of(version.key());
                 return false;
             }
-            if (matcher.indexIn(version.key()) >= 0) {
+            if (matcher.isIn(version.key())) {
                 addHit(version, Optional.empty());
             } else if (searchValues && !version.isDeletion()) {
                 byte[] value = budget.chargeRead(version.value());

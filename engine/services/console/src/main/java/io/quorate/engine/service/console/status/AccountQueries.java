@@ -40,7 +40,12 @@ public final class AccountQueries {
 
     public record Span(byte[] from, Optional<byte[]> to) {}
 
-    public record User(String name, List<String> roles) {}
+    /**
+     * A user.
+     *
+     * @param hasPassword false if the user was created without one, which cannot be changed later
+     */
+    public record User(String name, List<String> roles, boolean hasPassword) {}
 
     public record Role(String name, List<Permission> permissions) {}
 
@@ -71,9 +76,14 @@ public final class AccountQueries {
         List<User> users =
                 isRoot
                         ? auth.userNames().stream()
-                                .map(name -> new User(name, auth.rolesOf(name)))
+                                .map(name ->
+                                        new User(name, auth.rolesOf(name), hasPassword(auth, name)))
                                 .toList()
-                        : List.of(new User(caller.user(), auth.rolesOf(caller)));
+                        : List.of(
+                                new User(
+                                        caller.user(),
+                                        auth.rolesOf(caller),
+                                        !caller.isExternal() && hasPassword(auth, caller.user())));
         List<String> roles = isRoot ? auth.roleNames() : auth.rolesOf(caller);
         var list =
                 new UsersAndRoles(
@@ -88,6 +98,11 @@ public final class AccountQueries {
         }
         context.budget().chargeResponse(bytes);
         return list;
+    }
+
+    private static boolean hasPassword(AuthState auth, String user) {
+        byte[] hash = auth.credentialOf(user);
+        return hash != null && hash.length > 0;
     }
 
     private static long maxJsonBytes(UsersAndRoles list) {

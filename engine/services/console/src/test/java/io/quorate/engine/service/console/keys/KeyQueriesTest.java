@@ -29,6 +29,7 @@ import org.junit.jupiter.api.Test;
 
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Base64;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -321,26 +322,30 @@ class KeyQueriesTest {
         assertEquals(1000, counts.stream().mapToLong(Long::longValue).sum());
     }
 
-    /** Returns each queue as the keys of its claims. */
-    private List<List<String>> listQueues(String text) {
-        List<List<String>> queues = new ArrayList<>();
+    private List<LockQueuesQuery.Queue> findQueues(String text) {
+        List<LockQueuesQuery.Queue> queues = new ArrayList<>();
         for (Optional<byte[]> next = Optional.of(EMPTY); next.isPresent(); ) {
             var page =
                     new LockQueuesQuery(state.kv())
                             .execute(context("text", text, "from", Latin1Strings.of(next.get())));
-            for (LockQueuesQuery.Queue queue : page.rows()) {
-                queues.add(
-                        queue.claims().stream()
-                                .map(claim -> Latin1Strings.of(claim.key()))
-                                .toList());
-            }
+            queues.addAll(page.rows());
             next = page.next();
         }
         return queues;
     }
 
+    /** Returns each queue as the keys of its claims. */
+    private List<List<String>> listQueues(String text) {
+        return findQueues(text).stream()
+                .map(queue ->
+                        queue.claims().stream()
+                                .map(claim -> Latin1Strings.of(claim.key()))
+                                .toList())
+                .toList();
+    }
+
     @Test
-    void eachLockIsListedOnceWithOnlyItsClaims() {
+    void eachLockIsListedOnceWithOnlyItsClaimsAndThoseWithWaitersFirst() {
         for (long lease : new long[] {0x1a, 0x2b, -3}) apply(new Command.LeaseGrant(lease, 60));
         List<List<String>> expected = new ArrayList<>();
         for (int i = 100; i < 300; i++) {
@@ -350,16 +355,129 @@ class KeyQueriesTest {
             put(name + "1a", "", 0x1a);
             put(name + "1ab", "another lease's name", 0x1a);
             put(name + "2/-3", "a nested lock, between the claims", -3);
-            expected.add(List.of(name + "2b-1", name + "1a"));
+            expected.add(i - 100, List.of(name + "2b-1", name + "1a"));
             expected.add(List.of(name + "2/-3"));
         }
         assertEquals(expected, listQueues(""));
-        assertEquals(expected.subList(398, 400), listQueues("LOCK299"));
+        assertEquals(List.of(expected.get(199), expected.get(399)), listQueues("LOCK299"));
 
         tickNanos = QueryBudget.SLICE_NANOS;
         assertEquals(expected, listQueues(""));
         for (int i = 0; i < 1000; i++) put("lock299/data" + i, "v", 0);
         assertEquals(List.of(), listQueues("lock299").getFirst(), "a partial scan names no holder");
+    }
+
+    @Test
+    void claimThatWaitsForAnOlderKeyIsNoHolderUnlessItIsOfTheJavaClient() {
+        apply(new Command.LeaseGrant(0x1a, 60));
+        put("a-newer/1a", "", 0x1a);
+        for (String name : List.of("a-newer", "data", "deleted", "labeled", "suffixed")) {
+            put(name + "/z", "v", 0);
+            put(name + "/x", "v", 0);
+        }
+        delete("deleted/x");
+        delete("deleted/z");
+        put("nested/eu/1a", "", 0x1a);
+        for (String key : List.of("data/1a", "deleted/1a", "nested/1a", "suffixed/1a-1")) {
+            put(key, "", 0x1a);
+        }
+        put("labeled/1a", "owner=7@app requested=2020-01-01T00:00:00Z", 0x1a);
+
+        List<String> states = new ArrayList<>();
+        for (LockQueuesQuery.Queue queue : findQueues("")) {
+            assertEquals(queue.blockedBy().isEmpty(), queue.breakable());
+            states.add(
+                    queue.blockedBy()
+                            .map(key -> "waits for " + Latin1Strings.of(key))
+                            .orElse(Latin1Strings.of(queue.key())));
+        }
+
+        assertEquals(
+                List.of(
+                        "waits for data/z",
+                        "waits for nested/eu/1a",
+                        "a-newer/",
+                        "deleted/",
+                        "labeled/",
+                        "nested/eu/",
+                        "suffixed/"),
+                states);
+    }
+
+    @Test
+    void lockIsFoundByTheKeyOrLeaseOfAnyOfItsClaims() {
+        for (long lease : new long[] {0x1a, 0x2b, 0x3c}) apply(new Command.LeaseGrant(lease, 60));
+        put("lock/2b", "", 0x2b);
+        put("lock/1a", "", 0x1a);
+        put("lock/2b-1", "", 0x2b);
+        put("other/3c", "", 0x3c);
+        for (String text : List.of("lock/2b", " lock/1a ", "2B", "000000000000002b", "43")) {
+            assertEquals(
+                    List.of(List.of("lock/2b", "lock/1a", "lock/2b-1")), listQueues(text), text);
+        }
+        assertEquals(List.of(), listQueues("2"), "a part of a lease ID is no match");
+    }
+
+    @Test
+    void pagesOfHistorySizesCountEachUncompactedVersionOnce() {
+        put("k000", "compacted", 0);
+        for (int round = 0; round < 3; round++) {
+            for (int i = 0; i < 1000; i++) put("k%03d".formatted(i), "v".repeat(100), 0);
+            if (round == 0) apply(new Command.Compact(state.revision(), false));
+        }
+        delete("k500");
+        tickNanos = QueryBudget.SLICE_NANOS;
+        List<HistorySizeQuery.Page> pages = new ArrayList<>();
+        for (Optional<byte[]> next = Optional.of(EMPTY);
+                next.isPresent();
+                next = pages.getLast().next()) {
+            pages.add(
+                    new HistorySizeQuery(state.kv())
+                            .execute(context("from", Latin1Strings.of(next.get()))));
+        }
+
+        int deletion = 4 + HistorySizeQuery.RECORD_OVERHEAD_BYTES;
+        int put = deletion + 100;
+        assertTrue(pages.size() > 1);
+        assertEquals(
+                999 * put, pages.stream().mapToLong(HistorySizeQuery.Page::currentBytes).sum());
+        assertEquals(
+                2001 * put + deletion,
+                pages.stream().mapToLong(HistorySizeQuery.Page::historyBytes).sum());
+        enableAuthWithReadAccess("k", "l");
+        assertThrows(
+                EtcdException.class, () -> new HistorySizeQuery(state.kv()).execute(context()));
+    }
+
+    @Test
+    void userWithoutAPasswordIsMarked() {
+        apply(new AuthCommand.UserAdd("certificate", "", true));
+        apply(new AuthCommand.UserAdd("password", "aGFzaA==", false));
+        assertEquals(
+                List.of(false, true),
+                AccountQueries.listUsersAndRoles(context()).users().stream()
+                        .map(AccountQueries.User::hasPassword)
+                        .toList());
+    }
+
+    @Test
+    void searchIgnoresCaseInAnyScriptAndGivesTheByteOffsetInBinaryData() {
+        for (String word : List.of("Needle", "Привет", "ÉCOLE", "Οδός", "Việt", "𐐀𐐁")) {
+            for (String before :
+                    List.of("", "a", "\u00ff\u00c3", "\u00e2\u0082", "\u00f0\u009f\u0098\u0080")) {
+                byte[] data =
+                        Latin1Strings.toArray(
+                                before
+                                        + Latin1Strings.of(word.getBytes(StandardCharsets.UTF_8))
+                                        + "\u00ff");
+                for (String text :
+                        List.of(word.toLowerCase(Locale.ROOT), word.toUpperCase(Locale.ROOT))) {
+                    var matcher = new SubstringMatcher(text.getBytes(StandardCharsets.UTF_8));
+                    assertEquals(before.length(), matcher.indexIn(data), text);
+                    assertFalse(matcher.isIn(Arrays.copyOf(data, data.length - 2)), text);
+                }
+            }
+        }
     }
 
     @Test
