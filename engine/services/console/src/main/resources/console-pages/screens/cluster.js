@@ -1,20 +1,24 @@
 import { clusterReport } from '../core/api.js';
+import { describeForecast, measureHistory, shortfall } from '../core/space.js';
 import { escapeText, number, pluralize, size } from '../core/text.js';
-import { html, useQuery } from '../core/hooks.js';
+import { html, POLL_MILLIS, useQuery } from '../core/hooks.js';
 import { Badge, Card, Heading, Meter, QueryResult, Table } from '../components/common.js';
 import { LoadCharts } from '../components/charts.js';
 import { Automation, Backup, Memory, Witness } from '../components/resources.js';
 
 const MEMBER_COLUMNS = ['Member', 'Status', 'Version', 'URLs', 'Term', 'Lag', 'DB size', 'Clock offset'];
 
-export default function Cluster() {
+export default function Cluster({ session }) {
   const result = useQuery(clusterReport, [], 2000);
   return html`
     <${QueryResult} result=${withConnectionState(result)}>${({ status, warnings }) => html`
       <${Heading} title="Cluster" description="Cluster ${status.id}, as reported by ${status.members.find(member => member.self)?.name}">
         ${result.error ? html`<${Badge} tone="large">Last known status<//>` : html`<${HealthBadge} warnings=${warnings} />`}
       <//>
-      <div class="contents">${warnings.map(warning => html`<${HealthWarning} ...${warning} />`)}</div>
+      <div class="contents">
+        ${warnings.map(warning => html`
+          <${warning.summary.startsWith('The NOSPACE alarm') ? NoSpaceWarning : HealthWarning} ...${warning} status=${status} session=${session} />`)}
+      </div>
       <${Summary} ...${status} isStale=${!!result.error} />
       ${status.automation && html`<${Automation} ...${status.automation} members=${status.members} />`}
       ${status.witness && html`<${Witness} ...${status.witness} />`}
@@ -51,8 +55,19 @@ const HealthWarning = ({ critical, summary, remediation, command, lastResort }) 
       </details>`}
   </div>`;
 
+/** The member's own advice knows neither the user's role, nor how much of the store is history. */
+function NoSpaceWarning({ status: { disk, compacted }, session, ...warning }) {
+  const { data: sizes } = useQuery(async signal => session.root && measureHistory(signal), [session.root, compacted], POLL_MILLIS);
+  if (!session.root) return html`<${HealthWarning} ...${warning} remediation="Ask a user with the root role to recover space." command="" />`;
+  const cause = shortfall(disk) ? '' : ' It has room, but the alarm stays until it is cleared. If it lacks memory or disk space, correct that first.';
+  const remediation = `${sizes ? describeForecast(disk, sizes) : ''}${cause} To recover, select Recover space on the Maintenance screen, or run:`;
+  return html`<${HealthWarning} ...${warning} remediation=${remediation} />`;
+}
+
 const Stat = ({ title, value, children }) => html`
-  <div class="card stat"><span class="muted">${title}</span><strong class="truncate">${value}</strong><small>${children}</small></div>`;
+  <div class="card stat">
+    <span class="muted">${title}</span><strong style=${{ '--characters': String(value.length || 1) }}>${value}</strong><small>${children}</small>
+  </div>`;
 
 const Summary = ({ members, term, revision, compacted, alarms, disk, isStale }) => html`
   <div class="grid four">

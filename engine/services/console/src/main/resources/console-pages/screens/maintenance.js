@@ -1,5 +1,6 @@
 // Each operation has a confirmation dialog, which uses the cluster status from the time it was opened.
 import { clusterReport, query, rpc, stream } from '../core/api.js';
+import { describeForecast, describeShortfall, describeUsage, measureHistory, reclaimable, shortfall } from '../core/space.js';
 import { escapeText, number, size, toArray } from '../core/text.js';
 import { download, html, useAction, useQuery, useRef, useState, useUnmountSignal } from '../core/hooks.js';
 import { Card, Confirm, ErrorMessage, Heading, QueryResult } from '../components/common.js';
@@ -126,18 +127,26 @@ function Defragmentation({ dialogProps, disk }) {
     <//>`;
 }
 
-function RecoverSpace({ dialogProps }) {
+function RecoverSpace({ dialogProps, disk, alarms, members }) {
+  const history = useQuery(measureHistory, []);
+  // Each member has its own quota, which the others do not know.
+  const others = members.filter(({ id, self }) => !self && alarms.some(alarm => alarm.type === 'NOSPACE' && alarm.member === id));
+  const requireRoom = (missing, cause) => {
+    if (missing) throw new Error(`The alarm stays. ${cause} ${describeShortfall(missing)} Then try again.`);
+  };
   const recover = async () => {
-    const { revision, compacted } = await currentStatus();
-    if (compacted < revision) await compact(revision);
-    await defragment();
-    const { inUse, quota } = (await currentStatus()).disk;
-    const usage = `This member uses ${size(inUse)}${quota > 0 ? ` of its quota of ${size(quota)}` : ''}`;
-    if (quota > 0 && inUse >= quota) {
-      throw new Error(`${usage}, so the alarm stays. Delete keys under the largest Prefixes, or raise --quota-backend-bytes. Then try again.`);
+    const before = await currentStatus();
+    if (before.compacted < before.revision) {
+      const freed = reclaimable(before.disk, await measureHistory());
+      requireRoom(shortfall(before.disk, freed), 'The history is too small to make room, so it was not discarded.');
+      await compact(before.revision);
     }
-    const { alarms = [] } = await rpc('maintenance/alarm', { action: 'GET', alarm: 'NOSPACE' });
-    for (const alarm of alarms) await rpc('maintenance/alarm', { ...alarm, action: 'DEACTIVATE' });
+    await defragment();
+    const after = await currentStatus();
+    const usage = describeUsage(after.disk);
+    requireRoom(shortfall(after.disk), `${usage}.`);
+    const active = await rpc('maintenance/alarm', { action: 'GET', alarm: 'NOSPACE' });
+    for (const alarm of active.alarms ?? []) await rpc('maintenance/alarm', { ...alarm, action: 'DEACTIVATE' });
     if (lacksSpace(await currentStatus())) {
       throw new Error(`${usage}, but the alarm is still active. A member lacks disk space or memory; see the Cluster screen.`);
     }
@@ -145,7 +154,12 @@ function RecoverSpace({ dialogProps }) {
   };
   return html`
     <${Confirm} ...${dialogProps} confirmLabel="Recover" danger action=${recover}>
-      <p>First delete the keys that you no longer need. <a href="#prefixes">Prefixes</a> shows the largest.</p>
+      <${QueryResult} result=${history}>
+        ${sizes => html`<p>${describeForecast(disk, sizes)} <a href="#prefixes">Prefixes</a> shows the largest keys.</p>`}
+      <//>
+      ${others.length > 0 && html`
+        <p class="note warn">The alarm was raised by ${others.map(({ name }) => escapeText(name)).join(', ')}. If the quotas
+          of the members differ, recover in the console of the member with the smallest.</p>`}
       <p>This discards all history on all members, defragments this member and clears the NOSPACE alarm. It needs only a quorum.
         Current values are kept. Watches at earlier revisions are canceled. <strong>This cannot be undone.</strong></p>
     <//>`;
@@ -169,12 +183,16 @@ function TransferLeadership({ dialogProps, members }) {
 function AddMember({ dialogProps }) {
   const add = async form => {
     const name = form.member.value;
+    const url = form.url.value;
+    if (name !== name.trim()) throw new Error('A name cannot start or end with a space.');
+    if (/^https?:\/\/[^/]*[/?#]/i.test(url)) throw new Error('A peer URL must end after its port, without a slash or a path.');
+    if (/^https?:/i.test(url) && !/:\d+$/.test(url)) throw new Error('A peer URL needs a port, such as :2380.');
     if (/[,=]/.test(name)) throw new Error('A name cannot contain a comma or an equals sign.');
     if ((await currentStatus()).members.some(member => member.name === name)) {
       throw new Error(`A member named ${escapeText(name)} already exists, so nothing was added. Choose another name.`);
     }
-    const { member, members } = await rpc('cluster/member/add', { peerURLs: [form.url.value], isLearner: true });
-    const cluster = members.flatMap(peer => peer.peerURLs.map(url => `${peer.ID === member.ID ? name : (peer.name ?? '')}=${url}`));
+    const { member, members } = await rpc('cluster/member/add', { peerURLs: [url], isLearner: true });
+    const cluster = members.flatMap(peer => peer.peerURLs.map(peerUrl => `${peer.ID === member.ID ? name : (peer.name ?? '')}=${peerUrl}`));
     const flags = { name, 'initial-cluster': cluster, 'initial-advertise-peer-urls': member.peerURLs, 'initial-cluster-state': 'existing' };
     const args = Object.entries(flags).map(([flag, value]) => `--${flag}='${String(value).replaceAll("'", "'\\''")}'`);
     return html`<p>The member was added. Start it with an empty data directory, its listen URLs and these flags:</p><pre class="command">${args.join(' \\\n')}</pre>`;

@@ -16,7 +16,7 @@ export default function Support() {
     <${ErrorMessage} error=${save.error} />
     <${QueryResult} result=${result}>${({ versions, settings, plugins }) => html`
       <div class="split">
-        <${Card} title="Versions"><${Table} rows=${Object.entries(versions).map(([name, text]) => [name, html`<span class="wrap">${text}</span>`])} /><//>
+        <${Card} title="Versions"><${Table} rows=${Object.entries(versions).map(([name, text]) => [name, html`<span class="wrap scroll few-lines">${text}</span>`])} /><//>
         <${Card} title="Non-default settings">
           <${Table} rows=${Object.entries(settings).map(settingRow)} empty="All flags have their default values." />
         <//>
