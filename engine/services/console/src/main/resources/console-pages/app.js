@@ -1,53 +1,74 @@
 // The application shell: login, navigation, theme and keyboard shortcuts.
-import { heartbeat, logIn, logOut, query } from './core/api.js';
+import { heartbeat, logIn, logOut, query, refreshSession } from './core/api.js';
 import { hasDrafts } from './core/drafts.js';
 import { escapeText } from './core/text.js';
 import {
-  html, navigate, render, useAction, useDialog, useEffect, useEvent, useQuery, useRef, useRoute, useState,
+  html, link, render, useAction, useDialog, useEffect, useEvent, useQuery, useRef, useRoute, useState,
 } from './core/hooks.js';
 import { Confirm, ErrorMessage, Icon } from './components/common.js';
+import Access from './screens/access.js';
 import Cluster from './screens/cluster.js';
+import Keys from './screens/keys.js';
+import Leases from './screens/leases.js';
+import Maintenance from './screens/maintenance.js';
+import Prefixes from './screens/prefixes.js';
+import Support from './screens/support.js';
+import V2Keys from './screens/v2.js';
+import Watch from './screens/watch.js';
 
 // The server writes the name of the distribution into the title of the page.
 const PRODUCT = document.title;
 
 const HEARTBEAT_MILLIS = 3000;
 
-// Each screen is the default export of screens/NAME.js, which is loaded on first use.
+// All screens are loaded with the page, because a browser never repeats the import of a module that has failed.
+// With `resumes`, the navigation returns to the prefix that the screen had last.
 const SCREENS = [
-  { name: 'cluster', title: 'Cluster' },
-  { name: 'keys', title: 'Keys' },
-  { name: 'v2', title: 'v2 keys' },
-  { name: 'watch', title: 'Watch' },
-  { name: 'prefixes', title: 'Prefixes' },
-  { name: 'leases', title: 'Leases & locks' },
-  { name: 'access', title: 'Users & roles' },
-  { name: 'maintenance', title: 'Maintenance', root: true },
-  { name: 'support', title: 'Support', root: true },
+  { name: 'cluster', Screen: Cluster, title: 'Cluster' },
+  { name: 'keys', Screen: Keys, title: 'Keys' },
+  { name: 'v2', Screen: V2Keys, title: 'v2 keys' },
+  { name: 'watch', Screen: Watch, title: 'Watch', resumes: true },
+  { name: 'prefixes', Screen: Prefixes, title: 'Prefixes' },
+  { name: 'leases', Screen: Leases, title: 'Leases & locks' },
+  { name: 'access', Screen: Access, title: 'Users & roles' },
+  { name: 'maintenance', Screen: Maintenance, title: 'Maintenance', root: true },
+  { name: 'support', Screen: Support, title: 'Support', root: true },
 ];
 
 function App() {
   const [session, setSession] = useState();
   const [locked, setLocked] = useState(false);
+  // Why the login form is shown.
+  const [notice, setNotice] = useState();
   const firstLoad = useQuery(async signal => session ?? setSession(await query('session', {}, signal)), []);
   const member = useQuery(heartbeat, [], HEARTBEAT_MILLIS);
   const begin = next => {
     if (next?.user !== session?.user) dispatchEvent(new Event('userchange'));
     setSession(next);
     setLocked(!next);
+    setNotice();
   };
   const logout = useAction(async () => {
     begin();
-    await logOut();
+    setNotice(await logOut());
   });
-  useEvent('expired', () => setLocked(true));
+  useEvent('expired', ({ detail }) => {
+    setLocked(true);
+    setNotice(detail ?? (session && (session.auth ? 'Your session has ended. Log in again.' : 'Authentication has been enabled.')));
+  });
   // A page that the browser restores from its cache must show nothing of the session.
   useEvent('pagehide', () => session?.auth && logout.run());
   const isAuthDisabled = member.data?.auth === false && (locked || session?.auth);
   useEffect(() => void (isAuthDisabled && logIn(undefined, begin).catch(() => {})), [member.data]);
+  useEffect(() => {
+    if (!member.data?.auth || !session) return;
+    // The response may arrive after a logout, or after another user has logged in.
+    const follow = next => setSession(current => (next?.auth && next.user === current?.user ? next : current));
+    refreshSession().then(follow, () => {});
+  }, [member.data]);
   // The layout stays mounted behind the login form, so that unsaved edits survive token expiry. Another user gets a new one.
   return html`
-    ${locked && html`<${Login} onSession=${begin} logout=${session ? {} : logout} />`}
+    ${locked && html`<${Login} onSession=${begin} notice=${notice} logout=${session ? {} : logout} />`}
     <div hidden=${locked}>
       ${session
         ? html`<${Layout} key=${session.user} session=${session} member=${member} onLogout=${logout.run} />`
@@ -55,7 +76,7 @@ function App() {
     </div>`;
 }
 
-function Login({ onSession, logout }) {
+function Login({ onSession, notice, logout }) {
   const login = useAction(({ target: form }) => logIn({ name: form.user.value, password: form.password.value }, onSession));
   // The form is modal, because a dialog that was open when the token expired would otherwise make it inert.
   const dialog = useRef();
@@ -67,6 +88,7 @@ function Login({ onSession, logout }) {
         <img src="logo.svg" alt="" width="44" height="44" />
         <h1>Log in to ${PRODUCT}</h1>
         <p class="muted">Your roles determine what you can see. Closing or reloading this page logs you out.</p>
+        ${notice && html`<p class="note" role="status">${notice}</p>`}
         ${logout.busy && html`<p class="note" role="status">Waiting for the cluster to confirm the logout…</p>`}
         ${logout.error && html`<p class="note warn">${logout.error.message} A change of the password ends all sessions.</p>`}
         <label>User<input name="user" autocomplete="username" autocapitalize="none" required autofocus /></label>
@@ -84,18 +106,19 @@ function Layout({ session, member, onLogout }) {
   // What a screen keeps while another is open.
   const retained = useRef({}).current;
   const screens = SCREENS.filter(screen => session.root || !screen.root);
-  const { name, title } = screens.find(screen => screen.name === route.screen) ?? screens[0];
-  const module = useQuery(() => import(`./screens/${name}.js`), [name]);
-  const Screen = name === 'cluster' ? Cluster : module.data?.default;
+  const { name, title, Screen, resumes } = screens.find(screen => screen.name === route.screen) ?? screens[0];
+  const lastPrefixes = useRef({}).current;
+  if (resumes) lastPrefixes[name] = route.keyOrPrefix;
+  const links = screens.map(screen => link(screen.name, lastPrefixes[screen.name]));
   useEffect(() => void (document.title = `${title} · ${PRODUCT}`), [title]);
-  useEvent('keydown', event => handleShortcut(event, screens));
+  useEvent('keydown', event => handleShortcut(event, links));
   return html`
     <div class="layout">
       <aside>
         <a class="brand" href="#cluster"><img src="logo.svg" alt="" width="26" height="26" />${PRODUCT}</a>
         <nav aria-label="Screens">
           ${screens.map((screen, i) => html`
-            <a href="#${screen.name}" aria-current=${screen.name === name ? 'page' : null}>
+            <a href=${links[i]} aria-current=${screen.name === name ? 'page' : null}>
               <${Icon} name=${screen.name} /><span>${screen.title}</span><kbd>${i + 1}</kbd>
             </a>`)}
         </nav>
@@ -106,9 +129,8 @@ function Layout({ session, member, onLogout }) {
         </footer>
       </aside>
       <main key=${name}>
-        <${ErrorMessage} error=${module.error} />
         <div class="contents">${name !== 'cluster' && html`<${StaleDataWarning} ...${member} />`}</div>
-        ${Screen && html`<${Screen} session=${session} keyOrPrefix=${route.keyOrPrefix} retained=${retained} />`}
+        <${Screen} session=${session} keyOrPrefix=${route.keyOrPrefix} retained=${retained} />
       </main>
     </div>
     ${dialog}`;
@@ -124,10 +146,10 @@ const DiscardDraft = ({ proceed, onClose }) => html`
     <p>The value that you typed is not saved.</p>
   <//>`;
 
-function handleShortcut(event, screens) {
+function handleShortcut(event, links) {
   const isTyping = event.target.closest('input, textarea, select, dialog, form');
   if (isTyping || event.ctrlKey || event.metaKey || event.altKey) return;
-  if (screens[event.key - 1]) navigate(screens[event.key - 1].name);
+  if (links[event.key - 1]) location.assign(links[event.key - 1]);
   if (event.key === '/') {
     event.preventDefault();
     document.querySelector('input[type=search]')?.focus();

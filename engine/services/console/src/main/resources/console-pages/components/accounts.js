@@ -1,5 +1,5 @@
 // The dialogs that change users and roles.
-import { query, rpc } from '../core/api.js';
+import { endSession, query, rpc } from '../core/api.js';
 import { rangeOf } from '../core/prefix.js';
 import { escapeBytes, escapeText, fromText, pluralize, prefixEnd } from '../core/text.js';
 import { html, useQuery, useState } from '../core/hooks.js';
@@ -64,8 +64,21 @@ export function AddUser({ onClose }) {
     <//>`;
 }
 
-export function ChangePassword({ user, onClose }) {
-  const save = ({ elements }) => change('user/changepw', { name: user.name, password: passwordOf(elements) });
+const askForNewPassword = () => endSession(undefined, 'Your password was changed. Log in with the new one.');
+
+export function ChangePassword({ user, isOwn, onClose }) {
+  // The member would accept the password, and ignore it.
+  if (!user.hasPassword) {
+    return html`
+      <${Confirm} title="Change password" onClose=${onClose}>
+        <p>The user <${Name} of=${user} /> was created without a password, and cannot get one. To give it a password,
+          delete the user and create it again.</p>
+      <//>`;
+  }
+  const save = async ({ elements }) => {
+    await change('user/changepw', { name: user.name, password: passwordOf(elements) });
+    if (isOwn) askForNewPassword();
+  };
   return html`
     <${Confirm} title="Change password" confirmLabel="Change" action=${save} onClose=${onClose}>
       <${PasswordFields} />
@@ -74,8 +87,10 @@ export function ChangePassword({ user, onClose }) {
 }
 
 export function ChangeOwnPassword({ onClose }) {
-  const save = async ({ elements }) =>
-    void (await query('own-password', { current: elements.currentPassword.value, password: passwordOf(elements) }));
+  const save = async ({ elements }) => {
+    await query('own-password', { current: elements.currentPassword.value, password: passwordOf(elements) });
+    askForNewPassword();
+  };
   return html`
     <${Confirm} title="Change your password" confirmLabel="Change" action=${save} onClose=${onClose}>
       <label>Current password<input name="currentPassword" type="password" autocomplete="current-password" required /></label>

@@ -4,6 +4,8 @@ import { readJson, readJsonLines, send } from './http.js';
 
 let token = '';
 let authError = null;
+// Whether the token has been sent since the session was last refreshed.
+let isTokenInUse = false;
 
 /** The timeout of a request whose failure tells the user that the screen is out of date. */
 export const PROBE_TIMEOUT_MILLIS = 8000;
@@ -39,16 +41,20 @@ export async function post(path, body, signal, options) {
   // Screens keep polling behind the login form. Fail locally, so that the audit log is not filled with rejected requests.
   if (authError) throw authError;
   const sentToken = token;
+  isTokenInUse ||= path !== 'query/session';
   try {
     return await request(path, body, token, { signal, ...options });
   } catch (error) {
-    if (sentToken === token && !authError && (error.status === 401 || NEEDS_LOGIN.test(error.message))) {
-      // A JWT that predates a change of roles is still valid for managing users.
-      logOut(error).catch(() => {});
-      dispatchEvent(new Event('expired'));
-    }
+    if (sentToken === token && !authError && (error.status === 401 || NEEDS_LOGIN.test(error.message))) endSession(error);
     throw error;
   }
+}
+
+/** Shows the login form, with the notice if there is one. Requests fail with the error until the next login. */
+export function endSession(error, notice) {
+  // A JWT that predates a change of roles is still valid for managing users.
+  logOut(error).catch(() => {});
+  dispatchEvent(new CustomEvent('expired', { detail: notice }));
 }
 
 /** Sends one of the console's own queries. */
@@ -71,6 +77,13 @@ export const clusterReport = signal => query('cluster', {}, signal, { timeoutMil
 export const heartbeat = async signal =>
   readJson(await request('heartbeat', {}, '', { signal, timeoutMillis: PROBE_TIMEOUT_MILLIS }), 1024);
 
+/** Returns the session with the user's current roles. Returns null on an idle page, whose token must be left to expire. */
+export async function refreshSession() {
+  if (token && !isTokenInUse) return null;
+  isTokenInUse = false;
+  return query('session');
+}
+
 /**
  * Logs in, or continues anonymously if there are no credentials. The token is not used until its user is known,
  * because the open screen may belong to another user. onSession(session) is called first.
@@ -84,7 +97,8 @@ export async function logIn(credentials, onSession) {
 }
 
 /**
- * Discards and revokes the token. Throws a warning for the user unless all members will reject it.
+ * Discards and revokes the token. Throws a warning for the user if this member cannot revoke it on all members.
+ * Returns a notice if this member had already rejected it.
  * Requests fail with the given error until the next login.
  */
 export async function logOut(reason = Object.assign(new Error('You have logged out.'), { status: 401 })) {
@@ -93,10 +107,14 @@ export async function logOut(reason = Object.assign(new Error('You have logged o
   authError = reason;
   if (!oldToken) return;
   const options = { keepalive: true, timeoutMillis: PROBE_TIMEOUT_MILLIS };
-  // Status 401 proves nothing: this member may have forgotten a token that the others still accept.
-  const isEverywhere = await request('query/logout', {}, oldToken, options).then(readJson).catch(() => {
+  let isEverywhere;
+  try {
+    isEverywhere = await readJson(await request('query/logout', {}, oldToken, options));
+  } catch (error) {
+    // Simple tokens expire on each member separately.
+    if (error.status === 401) return 'Your session had already ended on this member.';
     throw new Error('This page has discarded its token, but the cluster has not confirmed that it is revoked.');
-  });
+  }
   if (!isEverywhere) {
     throw new Error('Only this member has revoked the token, until it restarts, because the protocol version of the cluster is below 4.');
   }

@@ -1,15 +1,14 @@
 import { query } from '../core/api.js';
 import { escapeText, fromText } from '../core/text.js';
-import { html, useDialog, useQuery, useState } from '../core/hooks.js';
+import { html, POLL_MILLIS, useDialog, useQuery, useState } from '../core/hooks.js';
 import * as accounts from '../components/accounts.js';
 import { Badge, Card, ErrorMessage, Heading, QueryResult, RowAction, Table } from '../components/common.js';
 
+const namesOf = list => list.map(({ name }) => name);
+
 export default function Access({ session }) {
-  const result = useQuery(signal => query('accounts', {}, signal), []);
+  const result = useQuery(signal => query('accounts', {}, signal), [], POLL_MILLIS);
   const [dialog, openDialog] = useDialog(result.reload);
-  // Only root can change users and roles, apart from a local user's own password.
-  const onOwnPassword = !session.root && !session.external && (() => openDialog(accounts.ChangeOwnPassword));
-  const open = session.root && openDialog;
   const description = session.root ? 'Users, roles and their permissions.' : 'Your roles and permissions.';
   return html`
     <${Heading} title="Users & roles" description=${description} />
@@ -20,29 +19,34 @@ export default function Access({ session }) {
         <pre class="command">etcdctl auth enable</pre>
       </div>`}
     <${QueryResult} result=${result}>${({ users, roles }) => html`
-      <${Users} users=${users} open=${open} protectRoot=${session.auth} onOwnPassword=${onOwnPassword} />
-      <${Roles} roles=${roles} open=${open} />
+      <${Users} users=${users} session=${session} open=${openDialog} />
+      <${Roles} roles=${roles} open=${session.root && openDialog} />
       ${users.length > 0 && html`<${PermissionCheck} users=${users} />`}`}
     <//>
     ${dialog}`;
 }
 
-function Users({ users, open, protectRoot, onOwnPassword }) {
+/** Only root can change users, apart from a local user's own password. */
+function Users({ users, session, open }) {
+  const protectRoot = session.auth;
+  const isOwn = user => session.auth && !session.external && user.name === session.user;
   const actions = (user, name) => html`
     <div class="actions">
       <${RowAction} label="Roles" of=${name} onClick=${() => open(accounts.EditRoles, { user, protectRoot })} />
-      <${RowAction} label="Password" of=${name} onClick=${() => open(accounts.ChangePassword, { user })} />
+      <${RowAction} label="Password" of=${name} onClick=${() => open(accounts.ChangePassword, { user, isOwn: isOwn(user) })} />
       <${RowAction} label="Delete" of="user ${name}" disabled=${protectRoot && user.name === 'root'}
         onClick=${() => open(accounts.DeleteUser, { user })} />
     </div>`;
   const row = user => [
     html`<strong class="wrap account">${escapeText(user.name)}</strong>`,
     html`<div class="row">${user.roles.map(role => html`<${Badge} tone="accent">${escapeText(role)}<//>`)}</div>`,
-    open ? actions(user, escapeText(user.name)) : onOwnPassword && html`
-      <div class="actions"><${RowAction} label="Password" of=${escapeText(user.name)} onClick=${onOwnPassword} /></div>`,
+    session.root ? actions(user, escapeText(user.name)) : isOwn(user) && html`
+      <div class="actions">
+        <${RowAction} label="Password" of=${escapeText(user.name)} onClick=${() => open(accounts.ChangeOwnPassword)} />
+      </div>`,
   ];
-  const add = open && html`<button onClick=${() => open(accounts.AddUser)}>New user…</button>`;
-  return html`<${Card} title="Users" aside=${add}><${Table} wrap rows=${users.map(row)} empty="No users." /><//>`;
+  const add = session.root && html`<button onClick=${() => open(accounts.AddUser)}>New user…</button>`;
+  return html`<${Card} title="Users" aside=${add}><${Table} wrap rows=${users.map(row)} rowKeys=${namesOf(users)} empty="No users." /><//>`;
 }
 
 function Roles({ roles, open }) {
@@ -51,7 +55,7 @@ function Roles({ roles, open }) {
     // The role root has full access, regardless of its permissions.
     const isEditable = open && role.name !== 'root';
     const grant = permission => html`
-      <p class="grant">
+      <p class="grant" key="${permission.key} ${permission.rangeEnd}">
         <${accounts.Permission} permission=${permission} />
         ${isEditable && html`
           <button class="link" onClick=${() => open(accounts.RevokePermission, { role, permission })}>
@@ -66,7 +70,7 @@ function Roles({ roles, open }) {
     return [html`<strong class="wrap account">${name}</strong>`, role.permissions.map(grant), isEditable && actions];
   };
   const add = open && html`<button onClick=${() => open(accounts.AddRole)}>New role…</button>`;
-  return html`<${Card} title="Roles" aside=${add}><${Table} wrap rows=${roles.map(row)} empty="No roles." /><//>`;
+  return html`<${Card} title="Roles" aside=${add}><${Table} wrap rows=${roles.map(row)} rowKeys=${namesOf(roles)} empty="No roles." /><//>`;
 }
 
 function PermissionCheck({ users }) {
@@ -74,7 +78,7 @@ function PermissionCheck({ users }) {
   const [key, setKey] = useState('');
   const user = (users.find(({ name }) => name === selected) ?? users[0]).name;
   const check = async signal => key && query('key-access', { user, key: btoa(fromText(key)) }, signal);
-  const { data, error } = useQuery(check, [users, user, key]);
+  const { data, error } = useQuery(check, [user, key], POLL_MILLIS);
   const decision = operation => {
     const roles = data[operation].map(escapeText).join(', ');
     const summary = html`<strong>${escapeText(user)} ${roles ? 'can' : 'cannot'} ${operation}</strong>`;
