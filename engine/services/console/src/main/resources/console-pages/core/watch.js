@@ -2,6 +2,7 @@
 import { PROBE_TIMEOUT_MILLIS, rpc, stream } from './api.js';
 import { sleep } from './hooks.js';
 import { rangeOf } from './prefix.js';
+import { ABSENT, read } from './store.js';
 import { escapeBytes, excerpt, number, timeOfDay } from './text.js';
 
 export const VALUE_BYTES_MAX = 300;
@@ -22,9 +23,16 @@ export class WatchLog {
   #clusterId;
   /** The first revision that has not been received, or 0 before the first connection. */
   #next = 0;
+  /** The newest change under the prefix before #next, as {revision, name, version}. It is unknown after a compaction. */
+  #newest;
 
   constructor(prefix) {
     this.prefix = prefix;
+  }
+
+  /** Whether the log has a revision to resume at. */
+  get hasStarted() {
+    return this.#next > 0;
   }
 
   /** Continues the log until the signal is aborted or the user lacks permission. Calls onChange after each change. */
@@ -45,13 +53,39 @@ export class WatchLog {
 
   async #connect(signal, onChange) {
     const { cluster_id, revision } = await this.#probe(signal, PROBE_TIMEOUT_MILLIS);
-    if (this.#next && (cluster_id !== this.#clusterId || +revision < this.#next - 1)) {
-      this.#addGap('The cluster was restored or replaced. Earlier changes may be undone, and others may be missing.');
-      this.#next = 0;
+    const isRestored = this.hasStarted
+      && (cluster_id !== this.#clusterId || +revision < this.#next - 1 || (await this.#isHistoryRewritten(signal)));
+    if (isRestored || !this.hasStarted) {
+      const newest = await this.#findNewest(+revision, signal);
+      const version = newest.name && (await read(newest.name, +revision, signal));
+      if (isRestored) this.#addGap('The cluster was restored or replaced. Earlier changes may be undone, and others may be missing.');
+      this.#clusterId = cluster_id;
+      this.#next = +revision + 1;
+      this.#newest = { ...newest, version };
     }
-    this.#clusterId = cluster_id;
-    this.#next ||= +revision + 1;
     await Promise.race([this.#receive(signal, onChange), this.#probeRepeatedly(signal)]);
+  }
+
+  /** Returns {name, revision} of the key under the prefix that was the last to be written at a revision. */
+  async #findNewest(revision, signal) {
+    const request = { ...rangeOf(this.prefix), revision, sort_target: 'MOD', sort_order: 'DESCEND', limit: 1, keys_only: true };
+    const { kvs: [kv] = [] } = await rpc('kv/range', request, signal);
+    return kv ? { name: atob(kv.key), revision: +kv.mod_revision } : { revision: 0 };
+  }
+
+  /** A restore can keep the cluster ID and use revisions again. The store then has another past than this log. */
+  async #isHistoryRewritten(signal) {
+    if (!this.#newest) return false;
+    const { revision, name, version } = this.#newest;
+    try {
+      if ((await this.#findNewest(this.#next - 1, signal)).revision > revision) return true;
+      const stored = name && (await read(name, this.#next - 1, signal));
+      return stored?.revision !== version?.revision || stored?.value !== version?.value;
+    } catch (error) {
+      // The watch reports the changes that a compaction has taken.
+      if (/has been compacted/.test(error.message)) return false;
+      throw error;
+    }
   }
 
   /** A linearizable read. It fails without a quorum, a valid token or the permission, all of which a silent stream can hide. */
@@ -73,6 +107,7 @@ export class WatchLog {
         // A compaction can also remove the deletions of its own revision.
         this.#addGap(`Changes from revision ${number(this.#next)} to ${number(compact_revision)} may be missing: they were compacted, or the cluster was restored.`);
         this.#next = +compact_revision;
+        this.#newest = undefined;
         return;
       }
       if (canceled) {
@@ -89,7 +124,11 @@ export class WatchLog {
 
   #addChanges(events) {
     this.count += events.length;
-    this.#next = +events.at(-1).kv.mod_revision + 1;
+    const last = events.at(-1);
+    const revision = +last.kv.mod_revision;
+    const version = last.type === 'DELETE' ? ABSENT : { value: atob(last.kv.value ?? ''), revision };
+    this.#next = revision + 1;
+    this.#newest = { revision, name: atob(last.kv.key), version };
     this.#add(events.slice(-ENTRIES_MAX).map(({ type, kv }) => {
       const name = atob(kv.key);
       const value = excerpt(atob((kv.value ?? '').slice(0, 2 * VALUE_BYTES_MAX)), VALUE_BYTES_MAX);

@@ -9,7 +9,7 @@ const COLUMNS = ['Received', 'Revision', 'Type', 'Key', 'Value'];
 
 export default function Watch({ session, keyOrPrefix, retained }) {
   // A user with restricted access starts at the first readable prefix.
-  const readablePrefix = session.readable.find(span => span.to && prefixEnd(atob(span.from)) === atob(span.to));
+  const [readablePrefix] = useState(() => session.readable.find(span => span.to && prefixEnd(atob(span.from)) === atob(span.to)));
   const prefix = keyOrPrefix || atob(readablePrefix?.from ?? '');
   if (retained.watchLog?.prefix !== prefix) retained.watchLog = new WatchLog(prefix);
   return html`
@@ -22,14 +22,16 @@ function Changes({ log }) {
   const [filter, setFilter] = useState('');
   const [limit, setLimit] = useState(PAGE_ROWS);
   const [paused, setPaused] = useState(false);
-  useFollow(log, paused);
+  const restart = useFollow(log, paused);
+  const isStopped = log.error?.status === 403;
   const matches = log.entries.filter(entry => entry.gap || entry.searchText.includes(filter.toLowerCase())).reverse();
   const dropped = log.count - log.entries.filter(entry => !entry.gap).length;
   const submit = event => {
     event.preventDefault();
     navigate('watch', fromText(prefixInput));
+    if (isStopped) restart();
   };
-  const problem = log.error?.status === 403 ? 'stopped' : log.error ? 'reconnecting' : 'connecting';
+  const problem = isStopped ? 'stopped' : log.error ? 'reconnecting' : 'connecting';
   const state = html`
     <${Badge} tone=${log.isLive ? 'good' : 'warn'}>${paused ? 'paused' : log.isLive ? 'live' : problem}<//>
     <button onClick=${() => setPaused(!paused)}>${paused ? 'Resume' : 'Pause'}</button>`;
@@ -64,11 +66,16 @@ function row({ time, gap, revision, deleted, name, value }) {
   ];
 }
 
-/** Continues a log. The watch stream is closed while it is paused or the tab is hidden. */
+/**
+ * Continues a log, and returns a function that connects again. The watch stream is closed while it is paused or the tab is
+ * hidden, but not before the log has a revision to resume at.
+ */
 function useFollow(log, paused) {
   const [, redraw] = useState();
   const [hidden, setHidden] = useState(document.hidden);
   useEvent('visibilitychange', () => setHidden(document.hidden));
+  const [attempt, setAttempt] = useState();
+  const isSuspended = (paused || hidden) && log.hasStarted;
   const drawing = useRef();
   const scheduleRedraw = () => (drawing.current ??= sleep(REDRAW_MILLIS).then(() => {
     drawing.current = null;
@@ -77,6 +84,7 @@ function useFollow(log, paused) {
   useTask(signal => {
     signal.addEventListener('abort', () => (log.isLive = false));
     redraw({});
-    if (!paused && !hidden) log.follow(signal, scheduleRedraw);
-  }, [paused, hidden]);
+    if (!isSuspended) log.follow(signal, scheduleRedraw);
+  }, [isSuspended, attempt]);
+  return () => setAttempt({});
 }
