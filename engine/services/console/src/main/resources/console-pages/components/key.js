@@ -4,9 +4,9 @@ import { formatLeaseId } from '../core/leases.js';
 import { ABSENT, compareAndSwap, read } from '../core/store.js';
 import { escapeBytes, number } from '../core/text.js';
 import { html, useAction, useDialog, useEffect, usePagedQuery, useQuery, useState } from '../core/hooks.js';
-import { Badge, Card, Confirm, Empty, ErrorMessage, QueryResult } from './common.js';
-import { Editor, JsonWarning, Saved } from './editor.js';
-import { Diff, Value } from './value.js';
+import { Badge, Card, Confirm, ErrorMessage, QueryResult } from './common.js';
+import { JsonWarning, ValueCard } from './editor.js';
+import { Diff } from './value.js';
 
 export function Key({ name, reloadKey, onChange }) {
   const latest = useQuery(signal => read(name, 0, signal), [name]);
@@ -16,44 +16,35 @@ export function Key({ name, reloadKey, onChange }) {
   const shared = { name, onChange, writable: history.data?.writable };
   return html`
     <${QueryResult} result=${latest}>${current => html`
-      <${CurrentValue} ...${shared} current=${current} />
+      <${CurrentValue} ...${shared} current=${current} onSaved=${latest.replace} />
       <${QueryResult} result=${history}>
         ${page => page.rows.length > 0 && html`<${History} key="${current.revision}:${reloadKey}" ...${shared} ...${page} current=${current} more=${history.more} />`}
       <//>`}
     <//>`;
 }
 
-function CurrentValue({ name, current, writable, onChange }) {
-  const [mode, setMode] = useState();
-  const done = isSaved => {
-    setMode(isSaved && 'saved');
+function CurrentValue({ name, current, writable, onSaved, onChange }) {
+  const [dialog, open] = useDialog(onChange);
+  const edited = saved => {
+    if (saved) onSaved(saved);
     onChange();
   };
-  const write = (expected, value) => compareAndSwap(name, expected, value);
-  const exists = current !== ABSENT;
-  const buttons = writable && exists && mode !== 'edit' && html`
-    <button onClick=${() => setMode('delete')}>Delete…</button>
-    <button class="primary" onClick=${() => setMode('edit')}>Edit</button>`;
-  const viewer = exists ? html`<${Value} bytes=${current.value} />` : html`<${Empty}>This key does not exist at the current revision.<//>`;
+  const lease = current.lease ? ` · lease ${formatLeaseId(current.lease)}` : '';
   return html`
-    <${Card} title=${html`<span class="mono">${escapeBytes(name)}</span>`} aside=${buttons}>
-      <div class="body stack">
-        ${exists && html`
-          <p class="muted">
-            Modified at revision ${number(current.revision)} · created at ${number(current.created)}
-            ${current.lease && ` · lease ${formatLeaseId(current.lease)}`}
-          </p>`}
-        ${mode === 'saved' && html`<${Saved} />`}
-        ${mode === 'edit' ? html`<${Editor} initial=${current} write=${write} onDone=${done} />` : viewer}
-      </div>
-    <//>
-    ${mode === 'delete' && html`
-      <${Confirm} title="Delete key" confirmLabel="Delete" danger action=${() => compareAndSwap(name, current, null)}
-        onClose=${() => done(false)}>
-        <p>This deletes <code>${escapeBytes(name)}</code>, unless it has changed since you loaded it. You can restore it from its history
-          until the next compaction.</p>
-      <//>`}`;
+    <${ValueCard} title=${html`<span class="mono">${escapeBytes(name)}</span>`} current=${current} writable=${writable}
+      details="Modified at revision ${number(current.revision)} · created at ${number(current.created)}${lease}"
+      absentText="This key does not exist at the current revision."
+      write=${(expected, value) => compareAndSwap(name, expected, value)} onEdited=${edited}
+      onDelete=${() => open(DeleteKey, { name, current })} />
+    ${dialog}`;
 }
+
+const DeleteKey = ({ name, current, onClose }) => html`
+  <${Confirm} title="Delete key" confirmLabel="Delete" danger onClose=${onClose}
+    action=${async () => void (await compareAndSwap(name, current, null))}>
+    <p>This deletes <code>${escapeBytes(name)}</code>, unless it has changed since you loaded it. You can restore it from its history
+      until the next compaction.</p>
+  <//>`;
 
 function History({ name, current, rows, next, compacted, writable, more, onChange }) {
   const [selected, setSelected] = useState();
@@ -65,7 +56,7 @@ function History({ name, current, rows, next, compacted, writable, more, onChang
     [change.readRevision, rows[index + 1]?.readRevision]);
   const [dialog, open] = useDialog(onChange);
   const restore = useAction(async ({ value, lease }) => {
-    const write = () => compareAndSwap(name, current, value);
+    const write = async () => void (await compareAndSwap(name, current, value));
     const problem = jsonRegression(current.value, value);
     if (problem) return open(RestoreInvalidJson, { problem, write });
     try {

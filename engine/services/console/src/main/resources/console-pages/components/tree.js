@@ -37,7 +37,7 @@ function Directory({ name, label, keys, selected, reloadKey }) {
   return html`
     <li>
       <button class="item" aria-expanded=${open} onClick=${() => setOpen(!open)}>
-        <${Icon} name="directory" /><span class="mono grow truncate">${label}</span><small>${number(keys)}</small>
+        <${Icon} name="directory" /><span class="mono grow wrap">${label}</span><small>${number(keys)}</small>
       </button>
       ${open && html`<${Tree} prefix=${name} selected=${selected} reloadKey=${reloadKey} />`}
     </li>`;
@@ -47,9 +47,9 @@ const reveal = element => element?.scrollIntoView({ block: 'nearest' });
 
 const Leaf = ({ name, label, selected, excerpt: match, deleted }) => html`
   <li>
-    <a class="item" href=${link('keys', name)} title=${label} aria-current=${name === selected} ref=${name === selected ? reveal : null}>
+    <a class="item" href=${link('keys', name)} aria-current=${name === selected} ref=${name === selected ? reveal : null}>
       <${Icon} name="leaf" />
-      <span class="mono grow truncate">${label}${match && html`<br /><small>${excerpt(atob(match))}</small>`}</span>
+      <span class="mono grow wrap">${label}${match && html`<small class="truncate">${excerpt(atob(match))}</small>`}</span>
       ${deleted && html`<${Badge} tone="bad">deleted<//>`}
     </a>
   </li>`;

@@ -5,6 +5,9 @@ import { hex, toText } from './text.js';
 const JSON_TOKEN = /"[^"\\]*(?:\\.[^"\\]*)*"|\{\s*\}|\[\s*\]|[{}[\],:]|[^\s{}[\],:]+/g;
 const INDENT_MAX = 32;
 
+/** A browser takes seconds to draw the hex dump of a large value. */
+export const HEX_BYTES_MAX = 16 << 10;
+
 /** Indents JSON token by token. Parsing and serializing it would round large numbers and reorder properties. */
 function json(bytes) {
   const text = toText(bytes) ?? '';
@@ -46,9 +49,10 @@ export function fromHex(text) {
   return digits.replace(/../g, pair => String.fromCharCode(parseInt(pair, 16)));
 }
 
-function hexDump(bytes) {
-  const line = (row, i) => `${(i * 16).toString(16).padStart(6, '0')}  ${toHex(row).padEnd(47)}  ${row.replace(/[^ -~]/g, '·')}`;
-  return (bytes.match(/[^]{1,16}/g) ?? []).map(line).join('\n');
+/** Dumps at most HEX_BYTES_MAX bytes, starting at an offset. */
+function hexDump(bytes, from = 0) {
+  const line = (row, i) => `${(from + i * 16).toString(16).padStart(6, '0')}  ${toHex(row).padEnd(47)}  ${row.replace(/[^ -~]/g, '·')}`;
+  return (bytes.slice(from, from + HEX_BYTES_MAX).match(/[^]{1,16}/g) ?? []).map(line).join('\n');
 }
 
 export const FORMATS = { Kubernetes: kubernetes, JSON: json, Text: toText, Hex: hexDump };

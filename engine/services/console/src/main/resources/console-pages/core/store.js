@@ -13,7 +13,7 @@ export const read = async (name, revision, signal) =>
 
 /**
  * Writes the value, or deletes the key if the value is null, provided that the key still has the expected version. Preserves the lease.
- * On a conflict, throws an error whose `latest` property is the current version.
+ * Returns the new version. On a conflict, throws an error whose `latest` property is the current version.
  */
 export async function compareAndSwap(name, expected, value) {
   const key = btoa(name);
@@ -22,12 +22,18 @@ export async function compareAndSwap(name, expected, value) {
     success: [value === null ? { request_delete_range: { key } } : { request_put: { key, value: btoa(value), lease: expected.lease } }],
     failure: [{ request_range: { key } }],
   });
-  if (!response.succeeded) settleConflict(expected, value, version(response.responses[0].response_range));
+  if (!response.succeeded) return settleConflict(expected, value, version(response.responses[0].response_range));
+  const revision = +response.header.revision;
+  return value === null ? ABSENT : { created: revision, ...expected, value, revision };
 }
 
-/** Throws the error for a failed comparison, unless the key is as intended: the response to an earlier attempt can be lost. */
+/**
+ * Throws the error for a failed comparison. If the key is as intended, returns its version instead, because the response
+ * to an earlier attempt can be lost.
+ */
 export function settleConflict(expected, value, latest) {
-  if (expected.revision && value === (latest.revision ? latest.value : null)) return;
+  const isSameKind = expected.revision || (latest.lease === expected.lease && !latest.ttl && !latest.children);
+  if (isSameKind && value === (latest.revision ? latest.value : null)) return latest;
   const change = latest.revision ? 'has changed since it was loaded' : 'has expired or been deleted';
   throw Object.assign(new Error(`This key ${expected.revision ? change : 'already exists'}, so nothing was written.`), { latest });
 }

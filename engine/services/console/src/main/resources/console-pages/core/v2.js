@@ -43,12 +43,13 @@ async function request(method, path, parameters, signal) {
   throw Object.assign(new Error(text), { status: response.status, errorCode });
 }
 
+const version = ({ dir, nodes = [], value = '', modifiedIndex, expiration, ttl = 0 }) =>
+  ({ value: fromText(value), revision: modifiedIndex, ttl: expiration && Math.max(1, ttl), children: dir && nodes });
+
 /** Returns the version of a key, or ABSENT. A directory also has `children`, which are nodes of the v2 API. */
 export async function read(path, signal) {
   try {
-    const { dir, nodes = [], value = '', modifiedIndex, expiration, ttl = 0 } = await request('GET', path, {}, signal);
-    const remainingTtl = expiration && Math.max(1, ttl);
-    return { value: fromText(value), revision: modifiedIndex, ttl: remainingTtl, children: dir && nodes };
+    return version(await request('GET', path, {}, signal));
   } catch (error) {
     if (error.errorCode === KEY_NOT_FOUND) return ABSENT;
     throw error;
@@ -63,11 +64,12 @@ export async function compareAndSwap(path, expected, value) {
   const condition = expected.revision ? { prevIndex: expected.revision } : { prevExist: false };
   const ttl = expected.ttl && (await read(path)).ttl;
   try {
-    if (value === null) await request('DELETE', path, condition);
-    else await request('PUT', path, { ...condition, value, ...(ttl && { ttl }) });
+    if (value !== null) return version(await request('PUT', path, { ...condition, value, ...(ttl && { ttl }) }));
+    await request('DELETE', path, condition);
+    return ABSENT;
   } catch (error) {
     if (!CONFLICTS.includes(error.errorCode)) throw error;
-    settleConflict(expected, value, await read(path));
+    return settleConflict(expected, value, await read(path));
   }
 }
 

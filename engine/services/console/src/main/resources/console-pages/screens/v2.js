@@ -5,8 +5,7 @@ import { html, link, navigate, useDialog, useQuery, useState } from '../core/hoo
 import {
   Card, Confirm, Empty, ErrorMessage, Heading, QueryResult, Table, TypeToConfirm,
 } from '../components/common.js';
-import { Editor, Saved } from '../components/editor.js';
-import { Value } from '../components/value.js';
+import { ValueCard } from '../components/editor.js';
 
 const PAGE_ROWS = 100;
 const EXCERPT_BYTES = 200;
@@ -45,9 +44,8 @@ function Browser({ path, needsCredentials }) {
     result.reload();
   };
   const content = node => {
-    if (node === ABSENT) return html`<${Card} title=${breadcrumbs(path)}><${Empty}>This key does not exist.<//><//>`;
     const View = node.children ? Directory : Key;
-    return html`<${View} path=${path} node=${node} open=${open} onChange=${result.reload} />`;
+    return html`<${View} path=${path} node=${node} open=${open} onEdited=${saved => result.replace(saved ?? node)} />`;
   };
   return html`
     <form class="row" onSubmit=${go}>
@@ -99,31 +97,12 @@ function Directory({ path, node, open }) {
     <//>`;
 }
 
-function Key({ path, node, open, onChange }) {
-  const [editing, setEditing] = useState(false);
-  const [isSaved, setSaved] = useState(false);
-  const done = saved => {
-    setEditing(false);
-    setSaved(saved);
-    onChange();
-  };
-  const write = (expected, value) => compareAndSwap(path, expected, value);
-  const buttons = !editing && html`
-    <button onClick=${() => open(DeleteKey, { path, node })}>Delete…</button>
-    <button class="primary" onClick=${() => setEditing(true)}>Edit</button>`;
-  return html`
-    <${Card} title=${breadcrumbs(path)} aside=${buttons}>
-      <div class="body stack">
-        <p class="muted">
-          Modified at index ${number(node.revision)}${node.ttl && ` · expires in ${duration(node.ttl)}`}
-        </p>
-        ${isSaved && !editing && html`<${Saved} />`}
-        ${editing
-          ? html`<${Editor} initial=${node} write=${write} onDone=${done} />`
-          : html`<${Value} bytes=${node.value} />`}
-      </div>
-    <//>`;
-}
+const Key = ({ path, node, open, onEdited }) => html`
+  <${ValueCard} title=${breadcrumbs(path)} current=${node} writable mayInheritExpiry=${segmentsOf(path).length > 1}
+    details="Modified at index ${number(node.revision)}${node.ttl ? ` · expires in ${duration(node.ttl)}` : ''}"
+    absentText="This key does not exist."
+    write=${(expected, value) => compareAndSwap(path, expected, value)} onEdited=${onEdited}
+    onDelete=${() => open(DeleteKey, { path, node })} />`;
 
 const Credentials = ({ onClose }) => html`
   <${Confirm} title="v2 credentials" confirmLabel="Continue" onClose=${onClose}
