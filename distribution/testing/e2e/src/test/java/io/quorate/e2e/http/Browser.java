@@ -84,6 +84,21 @@ final class Browser implements AutoCloseable {
         return this;
     }
 
+    /** Runs the steps while another tab is in the foreground. */
+    Browser inBackground(Runnable steps) {
+        Object tab =
+                driver.executeCdpCommand("Target.createTarget", Map.of("url", "about:blank"))
+                        .get("targetId");
+        try {
+            awaitTrue("document.hidden");
+            steps.run();
+        } finally {
+            driver.executeCdpCommand("Target.closeTarget", Map.of("targetId", tab));
+            driver.executeCdpCommand("Page.bringToFront", Map.of());
+        }
+        return awaitTrue("!document.hidden");
+    }
+
     /** Clicks the first link or enabled button that has this text, or a descendant with it. */
     Browser click(String text) {
         By by =
@@ -144,6 +159,11 @@ final class Browser implements AutoCloseable {
     /** Evaluates a JavaScript expression, and awaits the result if it is a promise. */
     Object eval(String expression) {
         return driver.executeScript("return " + expression);
+    }
+
+    /** Waits until a JavaScript expression is true. */
+    Browser awaitTrue(String expression) {
+        return awaitCondition(expression, () -> Boolean.TRUE.equals(eval(expression)));
     }
 
     Browser awaitCondition(String description, BooleanSupplier condition) {

@@ -15,7 +15,6 @@ import org.junit.jupiter.api.Test;
 import org.openqa.selenium.Keys;
 
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -34,10 +33,6 @@ final class ConsoleDataIT extends ConsoleFixture {
     static void start() {
         member = SHARED.start("m", Binaries.quorate(), "--max-request-bytes=" + MAX_REQUEST_BYTES);
         client = new JsonClient(member);
-    }
-
-    private static String utf8(String text) {
-        return new String(text.getBytes(StandardCharsets.UTF_8), StandardCharsets.ISO_8859_1);
     }
 
     @Test
@@ -232,10 +227,9 @@ final class ConsoleDataIT extends ConsoleFixture {
         client.put("/locks/report/b2", label.formatted("8@app-2"), 0xb2);
         client.put("/locks/report/config", "not a claim");
         open(member, "leases")
-                .awaitText("/locks/149")
+                .awaitText("h2", "/locks/report /locks/100")
                 .click("Show more")
-                .awaitText("h2", "/locks/report");
-        browser.clickOn("[name=contended]").awaitAbsent("[aria-label='Break: /locks/100']");
+                .awaitText("h2", "/locks/159");
         browser.awaitText("lock · 1 waiting")
                 .awaitText("holder 7@app-1 requested")
                 .awaitText("waiting 8@app-2");
@@ -248,10 +242,7 @@ final class ConsoleDataIT extends ConsoleFixture {
         confirm("Cancel")
                 .awaitText("holder 8@app-2")
                 .clickOn("[aria-label='Break: /locks/report']");
-        confirm("Break")
-                .clickOn("[name=contended]")
-                .type(SEARCH, "report")
-                .awaitText("holder 7@app-1");
+        confirm("Break").type(SEARCH, "report").awaitText("holder 7@app-1");
         assertEquals(Optional.empty(), client.get("/locks/report/b2"));
         assertTrue(client.get("/locks/100/b1").isPresent());
     }
@@ -277,6 +268,75 @@ final class ConsoleDataIT extends ConsoleFixture {
         browser.click("Revoke").awaitText("dialog", "1 key also deleted /later");
         confirm("Close").awaitText("No matching leases");
         assertEquals(Optional.empty(), client.get("/leased/late"));
+    }
+
+    @Test
+    void clientThatWaitsForAnOlderKeyIsNotShownAsTheHolder() {
+        client.grantLease(0xd1);
+        client.grantLease(0xd2);
+        client.put("deploy/eu/d1", "", 0xd1);
+        client.put("deploy/d2", "", 0xd2);
+        open(member, "leases")
+                .type(SEARCH, "deploy")
+                .awaitText(
+                        "deploy lock · 1 waiting The first client waits until the older key deploy/eu/d1")
+                .awaitText("waiting lease d2")
+                .awaitAbsent("[aria-label='Break: deploy']");
+
+        for (String pasted : List.of("deploy/eu/d1", " 0x00000000000000D1 ")) {
+            open(member, "leases").type(SEARCH, pasted).awaitText("main > div h2", "deploy/eu");
+            browser.awaitCondition(
+                    "one lock is found", () -> browser.text("h2").equals("deploy/eu Leases"));
+        }
+        browser.clickOn("[aria-label='Break: deploy/eu']");
+        confirm("Break").type(SEARCH, "deploy").awaitText("holder lease d2");
+        client.delete("deploy/", "deploy0");
+    }
+
+    @Test
+    void longNameHidesNoButtonAndTheFocusNeverPassesToAnotherRow() {
+        String name = "/focus/" + "n".repeat(90);
+        for (int lease = 0xf1; lease <= 0xf3; lease++) {
+            client.grantLease(lease);
+            client.put("%s%d/%x".formatted(name, lease, lease), "", lease);
+        }
+        open(member, "leases")
+                .type(SEARCH, "/focus/")
+                .awaitTrue("document.querySelectorAll('.actions').length === 3");
+        awaitUncut("main button");
+
+        String revoke = "[aria-label='Revoke: f2']";
+        for (Map.Entry<Integer, String> button :
+                List.of(Map.entry(0xf1, "[aria-label$='n241']"), Map.entry(0xf2, revoke))) {
+            browser.awaitText("h2", name + button.getKey());
+            browser.eval("document.querySelector(\"%s\").focus()".formatted(button.getValue()));
+            client.post("/v3/lease/revoke", "{'ID':%d}", button.getKey());
+            browser.awaitCondition(
+                    "the rows are gone",
+                    () -> !browser.text("main").contains(name + button.getKey()));
+            assertEquals("BODY", browser.eval("document.activeElement.tagName"));
+        }
+        client.post("/v3/lease/revoke", "{'ID':%d}", 0xf3);
+    }
+
+    @Test
+    void keysOfALeaseAreNotListedOnceItHasEnded() {
+        client.grantLease(0xa7);
+        for (int i = 0; i < 5; i++) client.put("/ending/" + i, "v", 0xa7);
+        open(member, "leases").type(SEARCH, "/ending/").awaitText("tr:only-child", "a7");
+        browser.click("All 5 keys…").awaitText("5 keys attached");
+        client.post("/v3/lease/revoke", "{'ID':%d}", 0xa7);
+        browser.awaitText("dialog", "The lease has expired");
+        assertFalse(browser.text("dialog").contains("attached"));
+    }
+
+    @Test
+    void addMemberNamesWhatIsWrongWithItsInput() {
+        open(member, "maintenance").click("Add a member…").type("[name=member]", "m2");
+        browser.type("[name=url]", "http://127.0.0.1:1/").click("Add").awaitText("without a slash");
+        browser.type("[name=url]", "http://127.0.0.1").click("Add").awaitText("needs a port");
+        browser.type("[name=url]", "http://127.0.0.1:1").type("[name=member]", "m2 ").click("Add");
+        browser.awaitText("cannot start or end with a space");
     }
 
     @Test

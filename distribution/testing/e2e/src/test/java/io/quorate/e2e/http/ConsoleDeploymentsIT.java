@@ -8,10 +8,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.api.common.JsonReader;
 import io.quorate.e2e.framework.Binaries;
 import io.quorate.e2e.framework.Cluster;
-import io.quorate.e2e.framework.Exec;
 import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.SupportArchives;
 import io.quorate.plugin.oidc.TestIssuer;
+import io.quorate.plugin.s3.SeaweedFs;
 import io.quorate.testing.Certificates;
 import io.quorate.testing.Wait;
 
@@ -105,21 +105,8 @@ final class ConsoleDeploymentsIT extends ConsoleFixture {
     @Test
     void singleSignOnUsersAreKeptApartAndPluginSettingsAreMasked() throws Exception {
         Path directory = members.newDirectory("sso");
-        String pluginsDir = "--plugins-dir=" + directory.resolve("plugins");
-        Path plugin =
-                Path.of(
-                        System.getProperty("quorate.base"),
-                        "distribution/plugins/oidc/target/plugin/oidc");
-        Exec.run(
-                        List.of(
-                                Binaries.quorate().toString(),
-                                "plugins",
-                                pluginsDir,
-                                "install",
-                                plugin.toString()),
-                        Map.of(),
-                        "")
-                .output();
+        String pluginsDir =
+                installPlugin(directory, "distribution/plugins/oidc/target/plugin/oidc");
         try (var issuer = new TestIssuer(directory)) {
             Member member =
                     members.create(
@@ -157,6 +144,38 @@ final class ConsoleDeploymentsIT extends ConsoleFixture {
             assertFalse(browser.text("body").contains("only for root"));
             browser.click("Users & roles").awaitText(".account", "dave");
             assertEquals("", browser.text("main button"));
+        }
+    }
+
+    @Test
+    void s3BackupIsShownAndItsCredentialsAreNotInTheSupportArchive() throws IOException {
+        Path directory = members.newDirectory("s3");
+        String pluginsDir = installPlugin(directory, "backends/backup-s3/target/plugin/s3");
+        try (SeaweedFs s3 = SeaweedFs.start(directory)) {
+            s3.createBucket("backups");
+            Member member =
+                    members.create(
+                            "m",
+                            Binaries.quorate(),
+                            pluginsDir,
+                            "--backup-url=s3://backups/cluster");
+            member.withEnv("AWS_REGION", "us-east-1").withEnv("AWS_EC2_METADATA_DISABLED", "true");
+            s3.settings()
+                    .forEach((key, value) ->
+                            member.addFlags("--backup-setting=s3." + key + "=" + value));
+            member.start();
+            long revision = new JsonClient(member).put("key", "v");
+            open(member, "cluster").awaitText("up to date").awaitText("Last revision " + revision);
+
+            browser.click("Support")
+                    .awaitText("s3://backups/cluster")
+                    .click("Download support archive");
+            Path file = browser.awaitDownload("support.zip");
+            String archive = SupportArchives.read(file).toString();
+            Files.delete(file);
+            assertTrue(archive.contains("s3.endpoint=" + s3.endpoint()), archive);
+            assertFalse((archive + browser.text("main")).contains(SeaweedFs.SECRET_KEY));
+            member.stop();
         }
     }
 
@@ -270,11 +289,8 @@ final class ConsoleDeploymentsIT extends ConsoleFixture {
                 "locks and leases",
                 () ->
                         open(member, "leases")
-                                .awaitText("h2", "/locks/n00050")
+                                .awaitText("h2", "/locks/n10000")
                                 .awaitText("1 h 0 min"));
-        time(
-                "locks with waiters",
-                () -> browser.clickOn("[name=contended]").awaitText("h2", "/locks/n10000"));
         time(
                 "a lease by key",
                 () -> browser.type(SEARCH, "n09999").awaitText("tr:only-child", "270f"));

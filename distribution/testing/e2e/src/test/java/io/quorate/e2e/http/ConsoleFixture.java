@@ -4,6 +4,8 @@ import static io.quorate.e2e.http.JsonClient.base64;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.quorate.e2e.framework.Binaries;
+import io.quorate.e2e.framework.Exec;
 import io.quorate.e2e.framework.Member;
 import io.quorate.e2e.framework.Members;
 
@@ -13,6 +15,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.openqa.selenium.Keys;
 
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.util.List;
 
 /** A browser for all tests of a class, and the steps that the console's tests share. */
@@ -87,15 +91,39 @@ abstract class ConsoleFixture {
                         .formatted(function));
     }
 
+    /** Holds back the page's requests to a URL until it calls {@code release()}. */
+    static void holdRequests(String url) {
+        browser.eval("void (window.held = new Promise(resolve => (window.release = resolve)))");
+        interceptRequests(
+                "async (send, url, options) => (url === '%s' && await held, send(url, options))"
+                        .formatted(url));
+    }
+
+    /** Waits until all matching elements are in the window and show all of their content. */
+    static void awaitUncut(String selector) {
+        browser.awaitTrue(
+                "(all => all.length > 0 && all.every(e => e.getBoundingClientRect().right <= innerWidth && e.scrollWidth <= e.clientWidth))([...document.querySelectorAll('%s')])"
+                        .formatted(selector));
+    }
+
+    /** Converts text to a string with one character per byte. */
+    static String utf8(String text) {
+        return new String(text.getBytes(StandardCharsets.UTF_8), StandardCharsets.ISO_8859_1);
+    }
+
+    /** Installs a plugin from its module, and returns the flag with which a member finds it. */
+    static String installPlugin(Path directory, String pathInProject) {
+        String pluginsDir = "--plugins-dir=" + directory.resolve("plugins");
+        Path plugin = Path.of(System.getProperty("quorate.base"), pathInProject);
+        Exec.run(Binaries.quorate(), "plugins", pluginsDir, "install", plugin).output();
+        return pluginsDir;
+    }
+
     /** Checks on a phone that no cell of a table is off the screen. */
     static void assertTablesFitAPhone() {
         browser.resize(390, 800);
-        browser.awaitCondition(
-                "all cells are on the screen",
-                () ->
-                        (Boolean)
-                                browser.eval(
-                                        "[...document.querySelectorAll('td')].every(td => td.getBoundingClientRect().right <= 390)"));
+        browser.awaitTrue(
+                "[...document.querySelectorAll('td')].every(td => td.getBoundingClientRect().right <= 390)");
         browser.useDesktopSize();
     }
 }

@@ -4,12 +4,12 @@ import static io.quorate.e2e.http.JsonClient.base64;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.quorate.e2e.framework.Binaries;
 import io.quorate.e2e.framework.Cluster;
 import io.quorate.e2e.framework.Exec;
 import io.quorate.e2e.framework.Member;
-import io.quorate.e2e.framework.Members;
 import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.Tag;
@@ -20,6 +20,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.function.IntFunction;
 
 /** Tests what the console shows during an outage, and that an operator can recover with it. */
 @Tag("nightly")
@@ -58,50 +60,129 @@ final class ConsoleOutageIT extends ConsoleFixture {
     }
 
     @Test
-    void watchMarksARestoreAsAGap() {
+    void screenThatIsFirstOpenedDuringAnOutageLoadsAfterIt() {
         Member member = members.start("m", Binaries.quorate());
-        open(member, "watch").awaitText(".badge", "live");
-        var client = new JsonClient(member);
-        String snapshot = members.newDirectory("snapshot").resolve("snapshot.db").toString();
-        member.etcdctl("snapshot", "save", snapshot).output();
-        for (int i = 0; i < 5; i++) client.put("undone", "v");
-        browser.awaitText("5 changes");
+        new JsonClient(member).put("stored", "v");
+        open(member, "cluster").awaitText("Healthy");
         member.stop();
-        browser.awaitText("This member does not respond");
-        Members.deleteRecursively(member.dataDir());
-        // This restore keeps the cluster ID, and takes the revision back.
-        Exec.run(
-                        List.of(
-                                Binaries.quorateEtcdutl().toString(),
-                                "snapshot",
-                                "restore",
-                                snapshot,
-                                "--bump-revision=0",
-                                "--name=m1",
-                                "--initial-cluster=m1=" + member.peerUrl(),
-                                "--initial-advertise-peer-urls=" + member.peerUrl(),
-                                "--data-dir=" + member.dataDir()),
-                        Map.of(),
-                        "")
-                .output();
+        browser.click("Keys").awaitText("This member does not respond");
         member.start();
-        browser.awaitText("tbody", "The cluster was restored");
-        client.put("after", "v");
-        browser.awaitText("tbody", "put after");
+        browser.awaitText(".tree", "stored");
+    }
+
+    @Test
+    void corruptAlarmIsExplainedAndASaveFails() {
+        Member member = members.start("m", Binaries.quorate());
+        var client = new JsonClient(member);
+        client.put("key", "old");
+        Object id =
+                ((Map<?, ?>) client.post("/v3/maintenance/status", "{}").get("header"))
+                        .get("member_id");
+        String alarm = "{'action':'%s','alarm':'CORRUPT','memberID':'%s'}";
+        open(member, "keys=key").click("Edit").type("textarea", "new");
+        client.post("/v3/maintenance/alarm", alarm, "ACTIVATE", id);
+        browser.click("Save").awaitText("form .bad", "corrupt").click("Cancel");
+        browser.click("Cluster")
+                .awaitText("The CORRUPT alarm is active")
+                .awaitText(".command", "hashkv");
+        browser.click("Maintenance").awaitText("No NOSPACE alarm is active");
+        client.post("/v3/maintenance/alarm", alarm, "DEACTIVATE", id);
+        browser.click("Cluster").awaitText("Healthy");
+        assertEquals(Optional.of("old"), client.get("key"));
     }
 
     @Test
     void memberWhoseBackupFailsIsNotShownAsStandby() throws IOException {
         Path file = Files.createFile(members.newDirectory("backup").resolve("file"));
-        Member member =
-                members.start(
-                        "m", Binaries.quorate(), "--backup-url=" + file.resolve("backup").toUri());
+        // A member without data refuses to start while it cannot read its backup.
+        Member member = members.start("m", Binaries.quorate());
+        member.stop();
+        member.addFlags("--backup-url=" + file.resolve("backup").toUri()).start();
         open(member, "cluster").awaitText("does not upload; its log shows the last failure");
     }
 
     @Test
     void fullStoreIsRecovered() throws IOException {
         checkRecovery(members.start("m", Binaries.quorate(), QUOTA_FLAG));
+    }
+
+    @Test
+    void historyIsKeptIfDiscardingItWouldMakeNoRoom() {
+        Member member = members.start("m", Binaries.quorate(), QUOTA_FLAG);
+        var client = new JsonClient(member);
+        long revision = client.put("history", "old");
+        client.put("history", "new");
+        for (int i = 0; i < 20; i++) client.put("/large/" + i, "v".repeat(200_000));
+        putUntilFull(client, i -> "/small/" + i, 1000);
+
+        open(member, "maintenance")
+                .click("Recover space…")
+                .awaitText("dialog", "which is not enough");
+        browser.click("Recover")
+                .awaitText("dialog .bad", "The alarm stays")
+                .awaitText("dialog .bad", "Delete keys");
+        client.post("/v3/kv/range", "{'key':'%s','revision':%d}", base64("history"), revision);
+    }
+
+    @Test
+    void storeThatIsFullOfHistorySaysHowMuchItFreesAndWhoCanFreeIt() {
+        Member member = members.start("m", Binaries.quorate(), QUOTA_FLAG, "--bcrypt-cost=4");
+        JsonClient root = enableAuth(member);
+        putUntilFull(root, _ -> "overwritten", 200_000);
+        open(member, "cluster");
+        logIn("alice").awaitText(".bad", "Ask a user with the root role").click("Log out");
+        logIn("root").awaitText(".bad", "Recover space frees about 3.");
+        assertFalse(browser.text(".bad").contains("Delete"));
+        browser.click("Maintenance")
+                .click("Recover space…")
+                .click("Recover")
+                .awaitText("The alarm is cleared");
+        root.put("written", "v");
+    }
+
+    @Test
+    void recoveryNamesTheMemberWhoseSmallerQuotaIsExceeded() {
+        var cluster = new Cluster(members, Binaries.quorate());
+        cluster.withMember("m1").withMember("m2", QUOTA_FLAG).start().awaitLeader();
+        fill(cluster.member("m2"));
+        open(cluster.member("m1"), "maintenance")
+                .click("Recover space…")
+                .awaitText("dialog .warn", "raised by m2");
+        open(cluster.member("m2"), "maintenance")
+                .click("Recover space…")
+                .click("Recover")
+                .awaitText("The alarm stays");
+    }
+
+    @Test
+    void fullDiskIsShownUntilThereIsSpace() {
+        Path disk = members.newDirectory("small");
+        assumeTrue(
+                Exec.run("mount", "-t", "tmpfs", "-o", "size=512m", "tmpfs", disk).exitCode() == 0,
+                "mounting is not permitted");
+        try {
+            Member member = members.createIn(disk, "m", Binaries.quorate());
+            member.start();
+            var client = new JsonClient(member);
+            client.put("key", "old");
+            open(member, "cluster").awaitText("Healthy");
+            Exec.run("dd", "if=/dev/zero", "of=" + disk.resolve("filler"), "bs=1M")
+                    .assertFails("No space left");
+            putUntilFull(client, i -> "/big/" + i, 1_000_000);
+            browser.awaitText("The NOSPACE alarm of").awaitText("MiB of free disk space");
+            open(member, "keys=key")
+                    .click("Edit")
+                    .type("textarea", "new")
+                    .click("Save")
+                    .awaitText("form .bad", "space");
+
+            Exec.run("rm", disk.resolve("filler")).output();
+            Wait.until(() -> client.send("/v3/kv/put", "{'key':'YQ=='}").statusCode() == 200);
+            browser.click("Save").awaitText("Saved.");
+            member.kill();
+        } finally {
+            Exec.run("umount", "-l", disk).output();
+        }
     }
 
     @Test
@@ -134,24 +215,29 @@ final class ConsoleOutageIT extends ConsoleFixture {
 
     private static JsonClient fill(Member member) {
         var client = new JsonClient(member);
-        String value = base64("v".repeat(200_000));
+        putUntilFull(client, i -> "/big/" + i, 200_000);
+        return client;
+    }
+
+    private static void putUntilFull(JsonClient client, IntFunction<String> keys, int valueBytes) {
+        String value = base64("v".repeat(valueBytes));
         int[] count = {0};
         Wait.until(() ->
                 client.send(
                                 "/v3/kv/put",
                                 "{'key':'%s','value':'%s'}",
-                                base64("/big/" + count[0]++),
+                                base64(keys.apply(count[0]++)),
                                 value)
                         .body()
                         .contains("space exceeded"));
-        return client;
     }
 
     private void checkRecovery(Member member) throws IOException {
         JsonClient client = fill(member);
         open(member, "cluster")
                 .awaitText("The NOSPACE alarm of m")
-                .awaitText("of its quota of 4 MiB. Delete unneeded keys");
+                .awaitText("of its quota of 4 MiB")
+                .awaitText("which is not enough. Delete keys");
 
         Path file =
                 Files.writeString(
