@@ -1,5 +1,6 @@
 package io.quorate.engine.service.console.keys;
 
+import io.quorate.api.common.LockKeys;
 import io.quorate.api.common.Latin1Strings;
 import io.quorate.engine.service.console.query.QueryBudget;
 import io.quorate.engine.service.console.query.QueryContext;
@@ -18,7 +19,6 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeSet;
-import java.util.regex.Pattern;
 
 /**
  * Lists one page of the locks and elections that match a text: first those with waiters, and then
@@ -35,7 +35,6 @@ public record LockQueuesQuery(KvReader reader) implements QueryHandler {
     private static final int MAX_LISTED_CLAIMS = 1000;
     private static final int MAX_VALUE_BYTES = 4096;
     private static final int EXCERPT_BYTES = 400;
-    private static final Pattern SUFFIX = Pattern.compile("(-[0-9]+)?");
     private static final String OWNER_LABEL = "owner=";
     private static final Comparator<KeyScan.Version> QUEUE_ORDER =
             Comparator.comparingLong(KeyScan.Version::createRevision)
@@ -85,15 +84,8 @@ public record LockQueuesQuery(KvReader reader) implements QueryHandler {
 
     /** Returns the name and slash of the queue in which a key is a claim. */
     private static Optional<byte[]> queueOf(KeyScan.Version version) {
-        if (version.lease() == 0) return Optional.empty();
-        String key = Latin1Strings.of(version.key());
-        String lease = Long.toString(version.lease(), 16);
-        int start = key.lastIndexOf('/') + 1;
-        return start > 0
-                        && key.startsWith(lease, start)
-                        && SUFFIX.matcher(key.substring(start + lease.length())).matches()
-                ? Optional.of(Arrays.copyOf(version.key(), start))
-                : Optional.empty();
+        int start = LockKeys.claimStart(Latin1Strings.of(version.key()), version.lease());
+        return start < 0 ? Optional.empty() : Optional.of(Arrays.copyOf(version.key(), start));
     }
 
     private static final class Scan {
@@ -191,7 +183,7 @@ public record LockQueuesQuery(KvReader reader) implements QueryHandler {
         private boolean matches(byte[] queue, KeyScan.Version claim) {
             return matcher.isIn(queue)
                     || pasted.equals(Latin1Strings.of(claim.key()))
-                    || pasted.equalsIgnoreCase(Long.toString(claim.lease(), 16))
+                    || pasted.equalsIgnoreCase(LockKeys.claim(claim.lease()))
                     || pasted.equalsIgnoreCase(HexFormat.of().toHexDigits(claim.lease()))
                     || pasted.equals(Long.toString(claim.lease()));
         }
@@ -205,7 +197,7 @@ public record LockQueuesQuery(KvReader reader) implements QueryHandler {
 
         /** Only the Java client labels a claim with its owner, or gives its key a suffix. */
         private boolean isOfJavaClient(KeyScan.Version claim) {
-            return !Latin1Strings.of(claim.key()).endsWith("/" + Long.toString(claim.lease(), 16))
+            return !Latin1Strings.of(claim.key()).endsWith("/" + LockKeys.claim(claim.lease()))
                     || Latin1Strings.of(valueOf(claim)).startsWith(OWNER_LABEL);
         }
 
