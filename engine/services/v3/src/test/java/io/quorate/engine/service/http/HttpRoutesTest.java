@@ -2,15 +2,21 @@ package io.quorate.engine.service.http;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.helidon.webserver.WebServer;
 import io.helidon.webserver.http.HttpRouting;
+import io.quorate.api.common.MemberUrl;
+import io.quorate.api.http.HttpHandler;
+import io.quorate.api.http.grpc.server.GrpcServerSettings;
+import io.quorate.api.http.server.HttpListener;
+import io.quorate.api.http.server.http2.GrpcEndpoint;
 import io.quorate.api.metrics.Counter;
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.engine.node.Node;
 import io.quorate.engine.node.config.ServerVersion;
 import io.quorate.engine.node.testing.TestMember;
+import io.quorate.engine.service.http.WireClient.Response;
 import io.quorate.engine.service.pipeline.Pipeline;
 import io.quorate.engine.service.policy.RequestPolicies;
 import io.quorate.engine.state.command.AuthCommand;
@@ -23,15 +29,11 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.provider.EnumSource;
 
 import java.io.ByteArrayInputStream;
-import java.io.IOException;
 import java.io.InputStream;
-import java.net.Socket;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
@@ -42,6 +44,8 @@ import java.util.TreeMap;
 import java.util.zip.GZIPInputStream;
 
 /** Tests the HTTP endpoints, comparing complete responses with those of etcd 3.7.3. */
+@ParameterizedClass
+@EnumSource(WireClient.class)
 class HttpRoutesTest {
     private static final Map<String, String> CORS_HEADERS =
             Map.of(
@@ -59,13 +63,18 @@ class HttpRoutesTest {
     private final TestMember member = new TestMember().awaitReady();
     private final Node node = member.node;
     private final MetricRegistry metrics = member.metrics;
-    private final HttpClient client = HttpClient.newHttpClient();
-    private WebServer webServer;
+    private final WireClient client;
+    private HttpListener listener;
+    private GrpcEndpoint http2;
+
+    HttpRoutesTest(WireClient client) {
+        this.client = client;
+    }
 
     @AfterEach
     void stop() {
-        client.close();
-        webServer.stop();
+        http2.close();
+        listener.close();
         member.close();
         member.assertNoFailure();
     }
@@ -247,9 +256,9 @@ class HttpRoutesTest {
             for (String method : List.of("POST", "PUT", "DELETE")) {
                 assertResponse(send(method, path), 405, headers, "Method Not Allowed\n");
             }
-            HttpResponse<String> headResponse = send("HEAD", path);
+            Response headResponse = send("HEAD", path);
             assertEquals(405, headResponse.statusCode());
-            assertEquals("19", headResponse.headers().firstValue("content-length").orElse(""));
+            assertEquals("19", headResponse.header("content-length"));
         }
     }
 
@@ -265,6 +274,20 @@ class HttpRoutesTest {
     }
 
     @Test
+    void malformedTargetOrHostIsRejected() throws Exception {
+        serveClientRoutes();
+        for (String target : List.of("/health%zz", "/he<alth", "/health?a=%zz", "/health?a=<")) {
+            assertEquals(400, get(target).statusCode(), target);
+        }
+        for (String host : List.of("a<b", "a:port", "[::1", "a/b:1")) {
+            assertEquals(400, get("/health", "host", host).statusCode(), host);
+        }
+        for (String host : List.of("a_b.example", "a:1", "[::1]", "[::1]:2379")) {
+            assertEquals(200, get("/health", "host", host).statusCode(), host);
+        }
+    }
+
+    @Test
     @Tag("HT-19")
     void preflightReturnsCorsHeaders() throws Exception {
         serveClientRoutes();
@@ -276,22 +299,13 @@ class HttpRoutesTest {
     @Tag("HT-19")
     void onlyListedOriginsGetCorsHeaders() throws Exception {
         serveClientRoutes(Set.of("https://good.example"));
-        HttpResponse<String> allowedResponse =
-                client.send(
-                        request("/version").header("Origin", "https://good.example").build(),
-                        HttpResponse.BodyHandlers.ofString());
-        HttpResponse<String> deniedResponse =
-                client.send(
-                        request("/version").header("Origin", "https://bad.example").build(),
-                        HttpResponse.BodyHandlers.ofString());
+        Response allowedResponse = get("/version", "origin", "https://good.example");
+        Response deniedResponse = get("/version", "origin", "https://bad.example");
         String allowOriginHeader = "access-control-allow-origin";
-        assertEquals(
-                "https://good.example",
-                allowedResponse.headers().firstValue(allowOriginHeader).orElse(""));
-        assertTrue(
-                allowedResponse.headers().firstValue("access-control-allow-methods").isPresent());
-        assertTrue(deniedResponse.headers().firstValue(allowOriginHeader).isEmpty());
-        assertTrue(deniedResponse.headers().firstValue("access-control-allow-methods").isEmpty());
+        assertEquals("https://good.example", allowedResponse.header(allowOriginHeader));
+        assertTrue(allowedResponse.headers().containsKey("access-control-allow-methods"));
+        assertFalse(deniedResponse.headers().containsKey(allowOriginHeader));
+        assertFalse(deniedResponse.headers().containsKey("access-control-allow-methods"));
         assertEquals(200, deniedResponse.statusCode());
     }
 
@@ -301,11 +315,11 @@ class HttpRoutesTest {
     @Tag("ME-40")
     void metricsIncludeMemberAndProcess() throws Exception {
         serveClientRoutes();
-        HttpResponse<String> response = get("/metrics");
+        Response response = get("/metrics");
         assertEquals(200, response.statusCode());
         assertEquals(
                 "text/plain; version=0.0.4; charset=utf-8; escaping=underscores",
-                response.headers().firstValue("content-type").orElse(""));
+                response.header("content-type"));
         assertTrue(response.body().contains("\netcd_server_has_leader 1\n"), response.body());
         for (String sample :
                 List.of(
@@ -339,15 +353,10 @@ class HttpRoutesTest {
     @Tag("HT-13")
     void openMetricsRequestGetsTextFormat() throws Exception {
         serveClientRoutes();
-        HttpResponse<String> response =
-                client.send(
-                        request("/metrics")
-                                .header("Accept", "application/openmetrics-text;version=1.0.0")
-                                .build(),
-                        HttpResponse.BodyHandlers.ofString());
+        Response response = get("/metrics", "accept", "application/openmetrics-text;version=1.0.0");
         assertEquals(
                 "text/plain; version=0.0.4; charset=utf-8; escaping=underscores",
-                response.headers().firstValue("content-type").orElse(""));
+                response.header("content-type"));
         assertTrue(response.body().contains("\netcd_server_health_success 0\n"), response.body());
     }
 
@@ -357,15 +366,10 @@ class HttpRoutesTest {
         var encodings =
                 Map.of("gzip", "gzip", "br, GZIP;q=0.5", "gzip", "gzip;q=0.0, br", "", "br", "");
         for (var encoding : encodings.entrySet()) {
-            HttpResponse<byte[]> response =
-                    client.send(
-                            request("/metrics")
-                                    .header("Accept-Encoding", encoding.getKey())
-                                    .build(),
-                            HttpResponse.BodyHandlers.ofByteArray());
-            String actual = response.headers().firstValue("content-encoding").orElse("");
+            Response response = get("/metrics", "accept-encoding", encoding.getKey());
+            String actual = response.header("content-encoding");
             assertEquals(encoding.getValue(), actual, encoding.getKey());
-            var raw = new ByteArrayInputStream(response.body());
+            var raw = new ByteArrayInputStream(response.bytes());
             try (InputStream body = actual.isEmpty() ? raw : new GZIPInputStream(raw)) {
                 String text = new String(body.readAllBytes(), StandardCharsets.UTF_8);
                 assertTrue(text.contains("\netcd_server_has_leader 1\n"), text);
@@ -377,11 +381,9 @@ class HttpRoutesTest {
     @Tag("HT-14")
     void debugVarsReportCommandLineMemoryAndRaftStatus() throws Exception {
         serveClientRoutes();
-        HttpResponse<String> response = get("/debug/vars");
+        Response response = get("/debug/vars");
         assertEquals(200, response.statusCode());
-        assertEquals(
-                "application/json; charset=utf-8",
-                response.headers().firstValue("content-type").orElse(""));
+        assertEquals("application/json; charset=utf-8", response.header("content-type"));
         String id = Long.toHexString(node.cluster().memberId());
         String raftStatusPattern =
                 "\"raft.status\":"
@@ -408,37 +410,20 @@ class HttpRoutesTest {
                         "memory",
                         new HealthChecks(node.api(), metrics, Optional.empty(), Optional::empty))
                 .addClientRoutes(routing);
-        startWebServer(routing);
+        startListener(routing);
         assertEquals("200", statusForHost("db.example"));
         assertEquals("200", statusForHost("db.example:2379"));
         assertEquals("200", statusForHost("[::1]:2379"));
-        assertEquals("421", statusForHost("127.0.0.1:" + webServer.port()));
+        assertEquals("421", statusForHost("127.0.0.1:" + listener.boundUrl().port()));
         assertEquals("421", statusForHost("evil.example"));
     }
 
-    /**
-     * Returns the status code for a Host header. Uses a raw socket, because the JDK client cannot
-     * set that header.
-     */
-    private String statusForHost(String host) throws IOException {
-        try (Socket socket = new Socket("127.0.0.1", webServer.port())) {
-            socket.getOutputStream()
-                    .write(
-                            ("GET /health HTTP/1.1\r\nHost: "
-                                            + host
-                                            + "\r\nConnection: close\r\n\r\n")
-                                    .getBytes(StandardCharsets.US_ASCII));
-            socket.shutdownOutput();
-            socket.setSoTimeout(60_000);
-            String response =
-                    new String(socket.getInputStream().readAllBytes(), StandardCharsets.US_ASCII);
-            String status = response.split(" ", 3)[1];
-            boolean mentionsFlag = response.contains("--host-whitelist");
-            boolean hasCorsHeader = response.contains("Access-Control-Allow-Origin");
-            assertEquals(status.equals("421"), mentionsFlag, response);
-            assertEquals(status.equals("200"), hasCorsHeader, response);
-            return status;
-        }
+    private String statusForHost(String host) throws Exception {
+        Response response = get("/health", "host", host);
+        int status = response.statusCode();
+        assertEquals(status == 421, response.body().contains("--host-whitelist"), response.body());
+        assertEquals(status == 200, response.headers().containsKey("access-control-allow-origin"));
+        return Integer.toString(status);
     }
 
     @Test
@@ -446,7 +431,7 @@ class HttpRoutesTest {
     void metricsListenerServesOnlyMetricsAndHealth() throws Exception {
         HttpRouting.Builder routing = HttpRouting.builder();
         new HttpRoutes(node.api(), metrics, HttpRoutes.NO_ORIGINS).addMetricsRoutes(routing);
-        startWebServer(routing);
+        startListener(routing);
         assertEquals(200, get("/metrics").statusCode());
         assertEquals(200, get("/health").statusCode());
         assertEquals(200, get("/readyz").statusCode());
@@ -460,7 +445,7 @@ class HttpRoutesTest {
     private void serveClientRoutes(Set<String> corsOrigins) {
         HttpRouting.Builder routing = HttpRouting.builder();
         new HttpRoutes(node.api(), metrics, corsOrigins).addClientRoutes(routing);
-        startWebServer(routing);
+        startListener(routing);
     }
 
     /** A peer listener responds like etcd 3.7.3 and serves no client endpoints. */
@@ -474,13 +459,13 @@ class HttpRoutesTest {
         servePeerRoutes();
         String clusterId = Long.toHexString(node.cluster().clusterId());
         node.kv().propose(putCommand("k", 0)).join();
-        HttpResponse<String> hashResponse = getWithBody("/members/hashkv", "{\"revision\":2}");
+        Response hashResponse = getWithBody("/members/hashkv", "{\"revision\":2}");
         assertEquals(
                 "{\"header\":{\"revision\":2},\"hash\":%d,\"compact_revision\":-1,\"hash_revision\":2}"
                         .formatted(Integer.toUnsignedLong(node.maintenance().hashKv(2).hash())),
                 hashResponse.body());
-        assertEquals("application/json", header(hashResponse, "content-type"));
-        assertEquals(clusterId, header(hashResponse, "x-etcd-cluster-id"));
+        assertEquals("application/json", hashResponse.header("content-type"));
+        assertEquals(clusterId, hashResponse.header("x-etcd-cluster-id"));
         assertEquals(hashResponse.body(), getWithBody("/members/hashkv", "{}").body());
         assertEquals(
                 hashResponse.body(), getWithBody("/members/hashkv", "{\"revision\":0}").body());
@@ -497,9 +482,8 @@ class HttpRoutesTest {
                 400,
                 "mvcc: required revision has been compacted\n",
                 getWithBody("/members/hashkv", "{\"revision\":1}"));
-        HttpRequest.Builder otherClusterRequest =
-                request("/members/hashkv").header("X-Etcd-Cluster-ID", "77");
-        assertStatusAndBody(412, "cluster ID mismatch\n", send(otherClusterRequest.GET().build()));
+        assertStatusAndBody(
+                412, "cluster ID mismatch\n", get("/members/hashkv", "x-etcd-cluster-id", "77"));
         assertEquals(405, send("POST", "/members/hashkv").statusCode());
 
         var v2Store = node.state().v2Store();
@@ -514,7 +498,7 @@ class HttpRoutesTest {
                 400, "no hash is recorded for index x\n", get("/members/hashv2?index=x"));
         assertEquals(405, send("POST", "/members/hashv2").statusCode());
 
-        HttpResponse<String> probeResponse = get("/raft/probing");
+        Response probeResponse = get("/raft/probing");
         assertTrue(
                 probeResponse
                         .body()
@@ -522,10 +506,10 @@ class HttpRoutesTest {
                                 "\\{\"OK\":true,\"Now\":\"\\d{4}-\\d\\d-\\d\\dT[0-9:.]+(Z|[+-]\\d\\d:\\d\\d)\"}\n"),
                 probeResponse.body());
         assertEquals(200, send("POST", "/raft/probing").statusCode());
-        HttpResponse<String> downgradeResponse = get("/downgrade/enabled");
+        Response downgradeResponse = get("/downgrade/enabled");
         assertStatusAndBody(200, "false", downgradeResponse);
-        assertEquals("text/plain", header(downgradeResponse, "content-type"));
-        assertEquals(clusterId, header(downgradeResponse, "x-etcd-cluster-id"));
+        assertEquals("text/plain", downgradeResponse.header("content-type"));
+        assertEquals(clusterId, downgradeResponse.header("x-etcd-cluster-id"));
         assertEquals(405, send("POST", "/downgrade/enabled").statusCode());
         node.kv().propose(new Command.Downgrade(new DowngradeInfo(true, "3.6.0"))).join();
         assertStatusAndBody(200, "true", get("/downgrade/enabled"));
@@ -568,9 +552,9 @@ class HttpRoutesTest {
                 412,
                 "membership: can only promote a learner member\n",
                 send("POST", "/members/promote/" + memberId));
-        HttpResponse<String> getResponse = get("/members/promote/99");
+        Response getResponse = get("/members/promote/99");
         assertEquals(405, getResponse.statusCode());
-        assertEquals("POST", header(getResponse, "allow"));
+        assertEquals("POST", getResponse.header("allow"));
 
         for (String user : List.of("root", "alice")) {
             node.kv().propose(new AuthCommand.UserAdd(user, "", false)).join();
@@ -578,11 +562,11 @@ class HttpRoutesTest {
         node.kv().propose(new AuthCommand.UserGrantRole("root", "root")).join();
         node.kv().propose(new AuthCommand.Enable()).join();
         String errorBody = "{\"message\":\"Internal Server Error\"}";
-        HttpResponse<String> anonymousResponse = send("POST", "/members/promote/99");
+        Response anonymousResponse = send("POST", "/members/promote/99");
         assertStatusAndBody(500, errorBody, anonymousResponse);
         assertEquals(
                 Long.toHexString(node.cluster().clusterId()),
-                header(anonymousResponse, "x-etcd-cluster-id"));
+                anonymousResponse.header("x-etcd-cluster-id"));
         assertStatusAndBody(500, errorBody, promoteWithToken("unknown.1"));
         assertStatusAndBody(500, errorBody, promoteWithToken(issueToken("alice")));
         assertStatusAndBody(
@@ -593,12 +577,8 @@ class HttpRoutesTest {
                 promoteWithToken("Bearer " + issueToken("root")));
     }
 
-    private HttpResponse<String> promoteWithToken(String token) throws Exception {
-        return send(
-                request("/members/promote/99")
-                        .header("Authorization", token)
-                        .POST(HttpRequest.BodyPublishers.noBody())
-                        .build());
+    private Response promoteWithToken(String token) throws Exception {
+        return send("POST", "/members/promote/99", Map.of("authorization", token), new byte[0]);
     }
 
     private String issueToken(String user) {
@@ -611,23 +591,14 @@ class HttpRoutesTest {
     private void servePeerRoutes() {
         HttpRouting.Builder routing = HttpRouting.builder();
         new HttpRoutes(node.api(), metrics, Set.of()).addPeerRoutes(routing);
-        startWebServer(routing);
+        startListener(routing);
     }
 
-    private HttpResponse<String> getWithBody(String path, String body) throws Exception {
-        return send(request(path).method("GET", HttpRequest.BodyPublishers.ofString(body)).build());
+    private Response getWithBody(String path, String body) throws Exception {
+        return send("GET", path, Map.of(), body.getBytes(StandardCharsets.UTF_8));
     }
 
-    private HttpResponse<String> send(HttpRequest request) throws Exception {
-        return client.send(request, HttpResponse.BodyHandlers.ofString());
-    }
-
-    private static String header(HttpResponse<?> response, String name) {
-        return response.headers().firstValue(name).orElseThrow();
-    }
-
-    private static void assertStatusAndBody(
-            int status, String text, HttpResponse<String> response) {
+    private static void assertStatusAndBody(int status, String text, Response response) {
         assertEquals(text, response.body());
         assertEquals(status, response.statusCode());
     }
@@ -640,25 +611,22 @@ class HttpRoutesTest {
     void servesForwardedLeaseRenewalsAndTtlQueries() throws Exception {
         servePeerRoutes();
         node.leases().grant(7, 100).join();
-        HttpResponse<byte[]> renewResponse = post("/leases", new byte[] {8, 7});
+        Response renewResponse = post("/leases", new byte[] {8, 7});
         assertEquals(200, renewResponse.statusCode());
-        assertEquals(
-                "application/protobuf",
-                renewResponse.headers().firstValue("content-type").orElseThrow());
-        assertArrayEquals(new byte[] {16, 7, 24, 100}, renewResponse.body());
+        assertEquals("application/protobuf", renewResponse.header("content-type"));
+        assertArrayEquals(new byte[] {16, 7, 24, 100}, renewResponse.bytes());
         node.kv().propose(putCommand("k", 7)).join();
-        byte[] ttlResponse = post("/leases/internal", new byte[] {10, 4, 8, 7, 16, 1}).body();
+        byte[] ttlResponse = post("/leases/internal", new byte[] {10, 4, 8, 7, 16, 1}).bytes();
         // The remaining TTL varies, so check its range before comparing the rest.
         assertTrue(ttlResponse[7] > 40 && ttlResponse[7] <= 100, Arrays.toString(ttlResponse));
         ttlResponse[7] = 100;
         assertArrayEquals(
                 new byte[] {10, 11, 10, 0, 16, 7, 24, 100, 32, 100, 42, 1, 'k'}, ttlResponse);
-        assertStatusAndBodyBytes(404, "lease not found\n", post("/leases", new byte[] {8, 6}));
-        assertStatusAndBodyBytes(
+        assertStatusAndBody(404, "lease not found\n", post("/leases", new byte[] {8, 6}));
+        assertStatusAndBody(
                 404, "lease not found\n", post("/leases/internal", new byte[] {10, 2, 8, 6}));
-        assertStatusAndBodyBytes(
-                400, "error unmarshalling request\n", post("/leases", new byte[] {8}));
-        assertStatusAndBodyBytes(
+        assertStatusAndBody(400, "error unmarshalling request\n", post("/leases", new byte[] {8}));
+        assertStatusAndBody(
                 413, "request body too large\n", post("/leases", new byte[(64 << 10) + 1]));
         assertEquals(405, send("GET", "/leases").statusCode());
     }
@@ -668,55 +636,52 @@ class HttpRoutesTest {
         return new Command.Put(bytes, new byte[0], lease);
     }
 
-    private static void assertStatusAndBodyBytes(
-            int status, String text, HttpResponse<byte[]> response) {
-        assertEquals(text, new String(response.body(), StandardCharsets.UTF_8));
-        assertEquals(status, response.statusCode());
+    private Response post(String path, byte[] body) throws Exception {
+        return send("POST", path, Map.of(), body);
     }
 
-    private HttpResponse<byte[]> post(String path, byte[] body) throws Exception {
-        return client.send(
-                request(path).POST(HttpRequest.BodyPublishers.ofByteArray(body)).build(),
-                HttpResponse.BodyHandlers.ofByteArray());
+    private void startListener(HttpRouting.Builder routing) {
+        listener =
+                HttpListener.start(
+                        MemberUrl.parse("http://127.0.0.1:0"),
+                        routing,
+                        Optional.empty(),
+                        false,
+                        config ->
+                                http2 =
+                                        GrpcEndpoint.install(
+                                                config,
+                                                List.of(),
+                                                Optional.of(HttpHandler.NONE),
+                                                GrpcServerSettings.DEFAULTS));
     }
 
-    private void startWebServer(HttpRouting.Builder routing) {
-        webServer =
-                WebServer.builder()
-                        .host("127.0.0.1")
-                        .port(0)
-                        .shutdownHook(false)
-                        .routing(routing)
-                        .build()
-                        .start();
-    }
-
-    private HttpResponse<String> get(String path) throws IOException, InterruptedException {
+    private Response get(String path) throws Exception {
         return send("GET", path);
     }
 
-    private HttpResponse<String> send(String method, String path)
-            throws IOException, InterruptedException {
-        return client.send(
-                request(path).method(method, HttpRequest.BodyPublishers.noBody()).build(),
-                HttpResponse.BodyHandlers.ofString());
+    private Response get(String path, String header, String value) throws Exception {
+        return send("GET", path, Map.of(header, value), new byte[0]);
     }
 
-    private HttpRequest.Builder request(String path) {
-        return HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + webServer.port() + path))
-                .version(HttpClient.Version.HTTP_1_1);
+    private Response send(String method, String path) throws Exception {
+        return send(method, path, Map.of(), new byte[0]);
+    }
+
+    private Response send(String method, String path, Map<String, String> headers, byte[] body)
+            throws Exception {
+        return client.send(listener.boundUrl().port(), method, path, headers, body);
     }
 
     /** Compares the status, the body and all headers except {@code Date} and {@code Connection}. */
     private static void assertResponse(
-            HttpResponse<String> response, int status, Map<String, String> headers, String body) {
+            Response response, int status, Map<String, String> headers, String body) {
         assertEquals(body, response.body());
         assertEquals(status, response.statusCode());
         Map<String, String> expected = new TreeMap<>(CORS_HEADERS);
         expected.putAll(headers);
         expected.put("content-length", Integer.toString(body.length()));
-        Map<String, String> actual = new TreeMap<>();
-        response.headers().map().forEach((name, values) -> actual.put(name, values.getFirst()));
+        Map<String, String> actual = new TreeMap<>(response.headers());
         assertTrue(actual.remove("date") != null, "missing Date header");
         actual.remove("connection");
         assertEquals(expected, actual);
