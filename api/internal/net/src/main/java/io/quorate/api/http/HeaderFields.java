@@ -43,6 +43,14 @@ public final class HeaderFields {
         return sanitized;
     }
 
+    /** Returns whether there is a field with this name, in any case. */
+    public boolean contains(String name) {
+        for (int i = 0; i < namesAndValues.length; i += 2) {
+            if (namesAndValues[i].equalsIgnoreCase(name)) return true;
+        }
+        return false;
+    }
+
     /**
      * Returns the fields as HTTP/1.1 header lines, each terminated by CRLF. Callers must not modify
      * the array.

@@ -9,7 +9,6 @@ import io.helidon.webserver.http.ServerRequest;
 import io.helidon.webserver.http.ServerResponse;
 import io.quorate.api.http.memory.BufferCharge;
 import io.quorate.api.http.memory.ServerMemory;
-import io.quorate.api.http.server.filter.ConnectionCloseFilter;
 import io.quorate.api.http.server.filter.PlainResponses;
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.proxy.upstream.Upstream;
@@ -45,7 +44,6 @@ public final class ProxyHttpEndpoints {
      * matches every path.
      */
     public void addTo(HttpRouting.Builder routing) {
-        routing.addFilter(new ConnectionCloseFilter());
         routing.any("/metrics", this::serveMemberMetrics);
         routing.any("/proxy/metrics", this::serveProxyMetrics);
         routing.any("/health", PlainResponses.allowOnlyGet(this::serveHealth));

@@ -32,17 +32,14 @@ import io.quorate.api.http.grpc.server.GrpcServerSettings;
 import io.quorate.api.http.http2.ByteSink;
 import io.quorate.api.http.memory.ServerMemory;
 import io.quorate.api.http.server.accept.ProtocolSelector;
-import io.quorate.api.http.server.helidon.SingleRequestContext;
 import io.quorate.api.http.server.helidon.StreamConnectionContext;
 import io.quorate.api.http.server.helidon.StreamSocket;
 import io.quorate.api.http.server.http1.Http1Selector;
 import io.quorate.api.http.server.http1.Http1ServerConnection;
 import io.quorate.api.http.server.http1.ReadHeaderTimeout;
-import io.quorate.api.http.server.http2.HelidonHttp2Bridge;
 import io.quorate.api.http.server.http2.Http2ConnectionSelector;
+import io.quorate.api.http.server.http2.RoutedStream;
 import io.quorate.fuzz.FuzzTarget;
-
-import org.junit.jupiter.api.Test;
 
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -64,8 +61,6 @@ class HttpListenerFuzzTest {
     private static final Limit UNLIMITED = FixedLimit.create();
     private static final ReadHeaderTimeout HEADER_TIMEOUT =
             new ReadHeaderTimeout(HttpListener.READ_HEADER_TIMEOUT);
-    private static final ServerConnectionSelector HELIDON_SELECTOR =
-            SingleRequestContext.HELIDON_HTTP1_SELECTOR;
     private static final ResponseHead OK = new ResponseHead(200, HeaderFields.of());
     private static final ScheduledThreadPoolExecutor TIMER =
             new ScheduledThreadPoolExecutor(1, Thread.ofPlatform().daemon().factory());
@@ -141,17 +136,6 @@ class HttpListenerFuzzTest {
         return seeds;
     }
 
-    @Test
-    void secondRequestClosesConnectionBeforeRouting() {
-        byte[] twoRequests =
-                "GET / HTTP/1.1\r\nHost: x\r\n\r\n".repeat(2).getBytes(StandardCharsets.US_ASCII);
-        var connection =
-                HELIDON_SELECTOR.connection(
-                        new SingleRequestContext(newConnectionContext(twoRequests, 8192)) {});
-        assertThrows(CloseConnectionException.class, () -> connection.handle(UNLIMITED));
-        assertEquals(1, helidonRequestCount);
-    }
-
     private List<String> serveAndRecordEvents(byte[] input, int readSize)
             throws InterruptedException {
         List<String> events = new ArrayList<>();
@@ -177,7 +161,6 @@ class HttpListenerFuzzTest {
         new Http1ServerConnection(
                         newConnectionContext(input, readSize),
                         handler,
-                        HELIDON_SELECTOR,
                         HEADER_TIMEOUT,
                         new ServerMemory(budget))
                 .handle(UNLIMITED);
@@ -186,9 +169,8 @@ class HttpListenerFuzzTest {
     }
 
     /**
-     * The input is the header block of an HTTP/2 request, a byte 0xff, and the body. The request is
-     * translated to HTTP/1.1 for Helidon, which must see at most one request, and the stream must
-     * end.
+     * The input is the header block of an HTTP/2 request, a byte 0xff, and the body. Helidon must
+     * see at most one request, and the stream must end.
      */
     @FuzzTarget(saveGeneratedInputs = false)
     void http2Bridge(byte[] input) {
@@ -205,14 +187,12 @@ class HttpListenerFuzzTest {
                     public HttpRequestListener open(
                             HttpRequest request, HttpResponseWriter response) {
                         return new BufferingListener(body -> {
-                            HelidonHttp2Bridge bridge =
-                                    new HelidonHttp2Bridge(
-                                            newConnectionContext(new byte[0], 1),
-                                            request,
-                                            response);
-                            if (body.length > 0) bridge.onBody(body, 0, body.length);
-                            bridge.onRequestEnd();
-                            bridge.serve(HELIDON_SELECTOR, UNLIMITED);
+                            var stream = new RoutedStream(request, response);
+                            Thread.startVirtualThread(() -> {
+                                if (body.length > 0) stream.onBody(body, 0, body.length);
+                                stream.onRequestEnd();
+                            });
+                            stream.serve(newConnectionContext(new byte[0], 1));
                         });
                     }
                 };

@@ -15,7 +15,6 @@ import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.LogFields;
 import io.quorate.api.common.MemberUrl;
 import io.quorate.api.http.http2.frame.Http2Frames;
-import io.quorate.api.http.server.filter.ConnectionCloseFilter;
 import io.quorate.api.http.server.filter.CorsFilter;
 import io.quorate.api.http.server.filter.HostAllowlistFilter;
 import io.quorate.api.http.server.filter.OriginPolicy;

@@ -7,7 +7,6 @@ import io.helidon.webserver.http.HttpRouting;
 import io.helidon.webserver.http.HttpService;
 import io.helidon.webserver.http.RoutingRequest;
 import io.helidon.webserver.http.RoutingResponse;
-import io.quorate.api.http.server.filter.ConnectionCloseFilter;
 import io.quorate.api.http.server.filter.CorsFilter;
 import io.quorate.api.http.server.filter.HostAllowlistFilter;
 import io.quorate.api.http.server.filter.PlainResponses;
@@ -88,8 +87,7 @@ public final class HttpRoutes {
      * routes are added.
      */
     public void addClientRoutes(HttpRouting.Builder routing) {
-        routing.addFilter(new ConnectionCloseFilter())
-                .addFilter(hostAllowlistFilter)
+        routing.addFilter(hostAllowlistFilter)
                 .addFilter(corsFilter)
                 .register(versionEndpoint)
                 .register(healthEndpoints)
@@ -100,9 +98,7 @@ public final class HttpRoutes {
 
     /** Adds the routes of a {@code --listen-metrics-urls} listener. */
     public void addMetricsRoutes(HttpRouting.Builder routing) {
-        routing.addFilter(new ConnectionCloseFilter())
-                .register(healthEndpoints)
-                .register(metricsEndpoint);
+        routing.register(healthEndpoints).register(metricsEndpoint);
         routing.any(PlainResponses::notFound);
     }
 
@@ -122,9 +118,7 @@ public final class HttpRoutes {
 
     /** Adds the routes that a peer listener serves in addition to Raft traffic. */
     public void addPeerRoutes(HttpRouting.Builder routing) {
-        routing.addFilter(new ConnectionCloseFilter())
-                .addFilter(HttpRoutes::rejectBrowserRequests)
-                .register(peerEndpoints);
+        routing.addFilter(HttpRoutes::rejectBrowserRequests).register(peerEndpoints);
         routing.any(PlainResponses::notFound);
     }
 }

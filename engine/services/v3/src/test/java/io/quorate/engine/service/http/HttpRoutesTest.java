@@ -320,6 +320,7 @@ class HttpRoutesTest {
         assertEquals(
                 "text/plain; version=0.0.4; charset=utf-8; escaping=underscores",
                 response.header("content-type"));
+        assertTrue(response.body().startsWith("# HELP "), response.body());
         assertTrue(response.body().contains("\netcd_server_has_leader 1\n"), response.body());
         for (String sample :
                 List.of(

@@ -52,6 +52,7 @@ final class Http1ResponseWriter implements HttpResponseWriter {
     private final SocketSink sink;
     private final RequestHead requestHead;
     private final boolean closeConnection;
+    private final boolean routed;
     private final ServerMemory serverMemory;
     private final RequestMemory requestMemory;
     private final BufferCharge charge;
@@ -73,6 +74,9 @@ final class Http1ResponseWriter implements HttpResponseWriter {
     /** Whether the body is unframed and ends when the connection closes. */
     private boolean closeDelimited;
 
+    /** Whether the head of a streaming response has a {@code Content-Length}. */
+    private boolean sized;
+
     private boolean started;
 
     /** The bytes that are missing from the current chunk; 0 between chunks. */
@@ -86,11 +90,15 @@ final class Http1ResponseWriter implements HttpResponseWriter {
      * Creates a writer.
      *
      * @param closeConnection whether to close the connection after this response
+     * @param routed whether a Helidon route writes the response, on the connection thread. Health
+     *     checks are among the routes, so the buffer is essential and never waits for memory. The
+     *     connection thread closes the connection, after it has drained the request
      */
     Http1ResponseWriter(
             SocketSink sink,
             RequestHead requestHead,
             boolean closeConnection,
+            boolean routed,
             ConnectionMemory memory,
             RequestMemory requestMemory) {
         this.serverMemory = memory.server();
@@ -99,6 +107,7 @@ final class Http1ResponseWriter implements HttpResponseWriter {
         this.sink = sink;
         this.requestHead = requestHead;
         this.closeConnection = closeConnection;
+        this.routed = routed;
     }
 
     /** Returns a future that completes with whether the entire response was written. */
@@ -183,7 +192,12 @@ final class Http1ResponseWriter implements HttpResponseWriter {
     public synchronized void begin(ResponseHead head) {
         this.pendingHead = head;
         this.started = true;
+        this.sized = routed && head.fields().contains("Content-Length");
         this.closeDelimited = requestHead.http10() || head.status() == SWITCHING_PROTOCOLS;
+    }
+
+    private boolean isChunked() {
+        return !sized && !closeDelimited;
     }
 
     /** Returns whether the connection has switched to another protocol. */
@@ -212,7 +226,7 @@ final class Http1ResponseWriter implements HttpResponseWriter {
     private void appendPendingHead() {
         if (pendingHead != null) {
             append(pendingHead);
-            append(closeDelimited ? EMPTY : CHUNKED_HEADER);
+            append(isChunked() ? CHUNKED_HEADER : EMPTY);
             append(CRLF);
             pendingHead = null;
         }
@@ -227,7 +241,7 @@ final class Http1ResponseWriter implements HttpResponseWriter {
 
     @Override
     public synchronized void beginChunk(long length) {
-        if (ended || closeDelimited) return;
+        if (ended || !isChunked()) return;
         if (remainingChunkBytes > 0) throw new IllegalStateException("a chunk is incomplete");
         appendPendingHead();
         append(ascii(Long.toHexString(length)));
@@ -240,12 +254,12 @@ final class Http1ResponseWriter implements HttpResponseWriter {
         if (ended || bytes.length == 0) {
             return;
         }
-        if (!serverMemory.await(() -> tryCharge(bytes), () -> !sink.isOpen())) {
+        if (!serverMemory.await(() -> tryCharge(bytes), () -> routed || !sink.isOpen())) {
             fail();
             return;
         }
         appendPendingHead();
-        if (closeDelimited) {
+        if (!isChunked()) {
             append(bytes);
         } else {
             if (remainingChunkBytes == 0) beginChunk(bytes.length);
@@ -263,7 +277,10 @@ final class Http1ResponseWriter implements HttpResponseWriter {
 
     /** Charges the buffer after it has grown by the bytes, which the caller also holds. */
     private boolean tryCharge(byte[] bytes) {
-        return charge.tryResize(2L * (bufferedBytes + bytes.length));
+        long total = 2L * (bufferedBytes + bytes.length);
+        return routed
+                ? charge.tryResize(total, ServerMemory.Priority.ESSENTIAL)
+                : charge.tryResize(total);
     }
 
     @Override
@@ -279,7 +296,9 @@ final class Http1ResponseWriter implements HttpResponseWriter {
             fail();
             return;
         }
-        if (pendingHead != null) {
+        if (sized) {
+            appendPendingHead();
+        } else if (pendingHead != null) {
             append(pendingHead);
             append(CONTENT_LENGTH_PREFIX);
             append(ascii("0"));
@@ -297,7 +316,7 @@ final class Http1ResponseWriter implements HttpResponseWriter {
         if (ended) return;
         fullyWritten = true;
         ended = true;
-        if (closeConnection || closeDelimited) {
+        if (!routed && (closeConnection || closeDelimited)) {
             sink.close();
         }
     }

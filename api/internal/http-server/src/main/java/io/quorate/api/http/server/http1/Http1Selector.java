@@ -8,7 +8,6 @@ import io.helidon.webserver.spi.ServerConnection;
 import io.helidon.webserver.spi.ServerConnectionSelector;
 import io.quorate.api.http.HttpHandler;
 import io.quorate.api.http.memory.ServerMemory;
-import io.quorate.api.http.server.helidon.SingleRequestContext;
 
 import java.util.Set;
 
@@ -20,8 +19,6 @@ public final class Http1Selector implements ServerConnectionSelector {
     private final HttpHandler handler;
     private final ReadHeaderTimeout headerTimeout;
     private final ServerMemory memory;
-    private final ServerConnectionSelector helidonSelector =
-            SingleRequestContext.HELIDON_HTTP1_SELECTOR;
 
     /**
      * Creates a selector.
@@ -60,6 +57,6 @@ public final class Http1Selector implements ServerConnectionSelector {
         if (socket.protocolNegotiated() && socket.protocol().equals("h2")) {
             throw new CloseConnectionException("invalid HTTP/2 preface (RFC 9113 §3.4)");
         }
-        return new Http1ServerConnection(context, handler, helidonSelector, headerTimeout, memory);
+        return new Http1ServerConnection(context, handler, headerTimeout, memory);
     }
 }

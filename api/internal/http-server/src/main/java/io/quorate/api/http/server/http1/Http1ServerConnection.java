@@ -5,7 +5,6 @@ import io.helidon.common.concurrency.limits.Limit;
 import io.helidon.webserver.CloseConnectionException;
 import io.helidon.webserver.ConnectionContext;
 import io.helidon.webserver.spi.ServerConnection;
-import io.helidon.webserver.spi.ServerConnectionSelector;
 import io.quorate.api.common.FairYield;
 import io.quorate.api.http.HeaderFields;
 import io.quorate.api.http.HttpHandler;
@@ -17,6 +16,7 @@ import io.quorate.api.http.memory.ConnectionMemory;
 import io.quorate.api.http.memory.RequestMemory;
 import io.quorate.api.http.memory.ServerMemory;
 import io.quorate.api.http.server.helidon.ClientSocket;
+import io.quorate.api.http.server.helidon.HelidonRouter;
 import io.quorate.api.http.server.helidon.PeerAttributes;
 import io.quorate.api.http.server.helidon.SocketInputBuffer;
 import io.quorate.api.http.server.helidon.SocketSink;
@@ -27,6 +27,7 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
@@ -44,6 +45,9 @@ public final class Http1ServerConnection implements ServerConnection {
     /** The heap of a request without its head, including a thread that it may block. */
     private static final int REQUEST_BYTES = 8 << 10;
 
+    /** A connection is closed without waiting for more than this much of an unread body. */
+    private static final int MAX_DRAIN_BYTES = 256 << 10;
+
     /** The first byte of a ClientHello (RFC 8446, section 5.1). */
     private static final byte TLS_HANDSHAKE_RECORD_TYPE = 22;
 
@@ -52,7 +56,6 @@ public final class Http1ServerConnection implements ServerConnection {
 
     private final ConnectionContext context;
     private final HttpHandler handler;
-    private final ServerConnectionSelector helidonSelector;
     private final ReadHeaderTimeout headerTimeout;
     private final Attributes attributes;
     private final SocketSink sink;
@@ -70,8 +73,8 @@ public final class Http1ServerConnection implements ServerConnection {
     /** The buffered bytes of a request that is incomplete, or waits for the previous response. */
     private volatile int waitingHeadBytes;
 
-    /** The Helidon connection that is serving the current request; null if there is none. */
-    private volatile @Nullable ServerConnection helidonConnection;
+    /** The connection thread while it runs one of Helidon's routes; null otherwise. */
+    private volatile @Nullable Thread routingThread;
 
     /** Whether no byte of the next request has arrived yet. */
     private volatile boolean idle;
@@ -82,12 +85,10 @@ public final class Http1ServerConnection implements ServerConnection {
     public Http1ServerConnection(
             ConnectionContext context,
             HttpHandler handler,
-            ServerConnectionSelector helidonSelector,
             ReadHeaderTimeout headerTimeout,
             ServerMemory serverMemory) {
         this.context = context;
         this.handler = handler;
-        this.helidonSelector = helidonSelector;
         this.headerTimeout = headerTimeout;
         this.attributes = PeerAttributes.of(context);
         this.sink = new SocketSink(context.serverSocket());
@@ -106,7 +107,7 @@ public final class Http1ServerConnection implements ServerConnection {
         }
         try {
             var fairYield = new FairYield();
-            while (serveNextRequest(limit)) {
+            while (serveNextRequest()) {
                 lastActivityNanos = System.nanoTime();
                 // One read can return a thousand pipelined requests.
                 if (input.available() > 0) fairYield.yieldIfDue();
@@ -141,7 +142,7 @@ public final class Http1ServerConnection implements ServerConnection {
     }
 
     /** Serves one request. Returns false if the connection must be closed. */
-    private boolean serveNextRequest(Limit limit)
+    private boolean serveNextRequest()
             throws EOFException, BadRequestException, InterruptedException {
         idle = disconnectDetector.isReading();
         if (!disconnectDetector.awaitRead()) return false;
@@ -158,20 +159,20 @@ public final class Http1ServerConnection implements ServerConnection {
             stopping = true;
         }
         boolean closeAfterResponse = head.closeConnection() || stopping;
-        Http1ResponseWriter writer =
-                new Http1ResponseWriter(sink, head, closeAfterResponse, memory, requestMemory);
         boolean handled = false;
         bodyMemory = requestMemory;
         try {
             if (!handler.canHandle(head.request())) {
-                if (head.expectsContinue()) {
-                    writer.sendContinue();
-                }
-                byte[] helidonHead = stopping ? withConnectionClose(headBytes) : headBytes;
-                return delegateToHelidon(head, helidonHead, requestMemory, limit)
-                        && !closeAfterResponse
-                        && !stopping;
+                return route(head, requestMemory, closeAfterResponse || head.http10());
             }
+            var writer =
+                    new Http1ResponseWriter(
+                            sink,
+                            head,
+                            closeAfterResponse,
+                            /* routed= */ false,
+                            memory,
+                            requestMemory);
             HttpRequestListener listener = handler.open(head.request(), writer);
             handled = true;
             trackResponse(writer, listener, requestMemory);
@@ -186,13 +187,6 @@ public final class Http1ServerConnection implements ServerConnection {
             requestMemory.release();
             if (!handled) requestMemory.release();
         }
-    }
-
-    /** Adds the request header that makes Helidon announce the close in its response. */
-    private static byte[] withConnectionClose(byte[] head) {
-        return new String(head, StandardCharsets.ISO_8859_1)
-                .replaceFirst("\r\n", "\r\nConnection: close\r\n")
-                .getBytes(StandardCharsets.ISO_8859_1);
     }
 
     /** Waits for the previous response. Returns false if the connection is closed first. */
@@ -292,31 +286,52 @@ public final class Http1ServerConnection implements ServerConnection {
         }
     }
 
-    /**
-     * Passes a request to Helidon's routing. Returns false if Helidon wants to close the
-     * connection.
-     */
-    private boolean delegateToHelidon(
-            RequestHead head, byte[] headBytes, RequestMemory requestMemory, Limit limit)
-            throws InterruptedException {
-        if (head.bodyBytes() == 0) requestMemory.markComplete();
-        HelidonHttp1Bridge bridge =
-                new HelidonHttp1Bridge(
-                        context, input, head, headBytes, requestMemory, new BufferCharge(memory));
-        ServerConnection connection = helidonSelector.connection(bridge);
-        helidonConnection = connection;
+    /** Passes a request to Helidon's routing. Returns false if the connection must be closed. */
+    private boolean route(
+            RequestHead head, RequestMemory requestMemory, boolean closeAfterResponse) {
+        var writer =
+                new Http1ResponseWriter(
+                        sink, head, closeAfterResponse, /* routed= */ true, memory, requestMemory);
+        if (head.expectsContinue()) writer.sendContinue();
+        boolean hasBody = head.bodyBytes() != 0;
+        if (!hasBody) requestMemory.markComplete();
+        var body = new RequestBodyReader(input, head.bodyBytes());
+        lastActivityNanos = System.nanoTime();
+        routingThread = Thread.currentThread();
         try {
-            connection.handle(limit);
-        } catch (CloseConnectionException e) {
-            // Helidon throws this both at the end of the single request and to close the
-            // connection.
+            HelidonRouter.route(
+                    context,
+                    head.request(),
+                    hasBody ? () -> readChunk(body, requestMemory) : null,
+                    writer);
         } finally {
-            helidonConnection = null;
+            routingThread = null;
+            writer.cancel();
         }
-        if (!bridge.isConnectionReusable()) {
-            bridge.drainBody();
+        // Closing a socket with unread data sends a TCP reset, and the client may lose the
+        // response.
+        return sink.isOpen()
+                && body.discard(closeAfterResponse ? MAX_DRAIN_BYTES : Long.MAX_VALUE)
+                && !closeAfterResponse
+                && !stopping;
+    }
+
+    private byte @Nullable [] readChunk(RequestBodyReader body, RequestMemory requestMemory) {
+        try {
+            int count = body.awaitBytes();
+            if (count == 0) {
+                requestMemory.markComplete();
+                return null;
+            }
+            byte[] chunk =
+                    Arrays.copyOfRange(input.bytes(), input.position(), input.position() + count);
+            body.consume(count);
+            return chunk;
+        } catch (EOFException | BadRequestException e) {
+            // At once, because an error handler must not answer and keep the connection.
+            sink.close();
+            throw new CloseConnectionException("truncated or malformed request body", e);
         }
-        return bridge.isConnectionReusable();
     }
 
     private void sendError(int status) {
@@ -345,10 +360,6 @@ public final class Http1ServerConnection implements ServerConnection {
      */
     @Override
     public Duration idleTime() {
-        ServerConnection connection = helidonConnection;
-        if (connection != null) {
-            return connection.idleTime();
-        }
         return isResponding()
                 ? Duration.ZERO
                 : Duration.ofNanos(System.nanoTime() - lastActivityNanos);
@@ -361,11 +372,8 @@ public final class Http1ServerConnection implements ServerConnection {
     @Override
     public void close(boolean interrupt) {
         stopping = true;
-        ServerConnection connection = helidonConnection;
-        if (connection != null) {
-            connection.close(interrupt);
-        } else if (interrupt || idle && !isResponding()) {
-            sink.close();
-        }
+        Thread thread = routingThread;
+        if (interrupt && thread != null) thread.interrupt();
+        if (interrupt || idle && !isResponding()) sink.close();
     }
 }

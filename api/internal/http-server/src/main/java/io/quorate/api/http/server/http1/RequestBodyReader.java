@@ -72,6 +72,21 @@ final class RequestBodyReader {
         ended = remainingBytes == 0 && !chunked;
     }
 
+    /** Discards the rest of the body. Returns false if it is malformed, truncated or too long. */
+    boolean discard(long maxBytes) {
+        try {
+            for (long discardedBytes = 0; discardedBytes < maxBytes; ) {
+                int count = awaitBytes();
+                if (count == 0) return true;
+                consume(count);
+                discardedBytes += count;
+            }
+            return false;
+        } catch (EOFException | BadRequestException e) {
+            return false;
+        }
+    }
+
     private void readChunkHeader() throws EOFException, BadRequestException {
         if (expectChunkTerminator && !readLine().isEmpty()) {
             throw new BadRequestException(400);

@@ -40,8 +40,7 @@ record RequestHead(HttpRequest request, boolean http10, long bodyBytes, boolean 
 
     /**
      * Copies a head, and turns each bare LF into CRLF. Like Go, the server accepts LF as a line
-     * terminator in a head (RFC 9112 §2.2). Both this parser and Helidon's see only the copy, so
-     * they cannot disagree about where a line ends.
+     * terminator in a head (RFC 9112 §2.2).
      */
     static byte[] withCrlf(byte[] bytes, int from, int to) {
         byte[] copy = new byte[to - from + lineCount(bytes, from, to)];

@@ -14,7 +14,6 @@ import io.quorate.api.http.HttpResponseWriter;
 import io.quorate.api.http.ResponseHead;
 import io.quorate.api.http.memory.ServerMemory;
 import io.quorate.api.http.server.HttpListener;
-import io.quorate.api.http.server.filter.ConnectionCloseFilter;
 import io.quorate.api.http.server.helidon.StreamConnectionContext;
 import io.quorate.api.http.server.helidon.StreamSocket;
 
@@ -110,8 +109,15 @@ final class Http1ServerConnectionTest {
     static void startListener() {
         HttpRouting.Builder routing =
                 HttpRouting.builder()
-                        .addFilter(new ConnectionCloseFilter())
                         .any("/ignore-body", (request, response) -> response.send("ignored"))
+                        .any(
+                                "/fail",
+                                (request, response) -> {
+                                    if (request.query().contains("late")) {
+                                        response.outputStream().write('x');
+                                    }
+                                    throw new IllegalStateException("planted");
+                                })
                         .any(
                                 "/route",
                                 (request, response) -> {
@@ -282,6 +288,24 @@ final class Http1ServerConnectionTest {
     }
 
     @Test
+    void failedRouteReturns500AndKeepsTheConnection() throws IOException {
+        send(postRequest("/fail", "one") + postRequest("/route", "two"));
+        assertTrue(readUntil("<two>").matches("(?s)HTTP/1.1 500 .*HTTP/1.1 200 OK\r\n.*<two>"));
+    }
+
+    @Test
+    void routeThatFailsWhileStreamingLeavesTheResponseIncomplete() throws IOException {
+        send("GET /fail?late HTTP/1.1\r\nHost: x\r\n\r\n");
+        assertTrue(readAll().endsWith("chunked\r\n\r\n1\r\nx\r\n"));
+    }
+
+    @Test
+    void malformedBodyOfARouteClosesTheConnection() throws IOException {
+        send("POST /route HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\nx\r\n");
+        assertEquals("", readAll());
+    }
+
+    @Test
     void handlerMaySwitchProtocols() throws IOException {
         send("GET /echo/switch HTTP/1.1\r\nHost: x\r\n\r\nhello");
         assertEquals(
@@ -316,7 +340,7 @@ final class Http1ServerConnectionTest {
             var context = new StreamConnectionContext(new StreamSocket(input, output), null, null);
             connection.set(
                     new Http1ServerConnection(
-                            context, handler, null, headerTimeout, ServerMemory.DEFAULT));
+                            context, handler, headerTimeout, ServerMemory.DEFAULT));
             connection.get().handle(FixedLimit.create());
         }
         assertTrue(output.toString(StandardCharsets.US_ASCII).endsWith("\r\n\r\none"));

@@ -1,4 +1,4 @@
-package io.quorate.api.http.server.filter;
+package io.quorate.engine.service.host;
 
 import io.helidon.http.HeaderValues;
 import io.helidon.webserver.CloseConnectionException;
@@ -12,7 +12,7 @@ import io.helidon.webserver.http.RoutingResponse;
  * §9.6), as etcd does. Helidon leaves this to the client, so a client that reads until end of
  * stream would hang.
  */
-public final class ConnectionCloseFilter implements Filter {
+final class ConnectionCloseFilter implements Filter {
     @Override
     public void filter(FilterChain chain, RoutingRequest request, RoutingResponse response) {
         chain.proceed();
