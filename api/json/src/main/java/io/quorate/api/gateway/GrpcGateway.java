@@ -221,16 +221,15 @@ public final class GrpcGateway implements HttpHandler {
                         : Context.ROOT.withDeadline(
                                 Deadline.after(timeout.getAsLong(), TimeUnit.NANOSECONDS), timer);
         MethodDescriptor<ReqT, RespT> method = gatewayMethod.definition().getMethodDescriptor();
-        GatewayCall call;
+        GatewayCall<ReqT, RespT> call;
         if (method.getType() == MethodDescriptor.MethodType.UNARY) {
             call =
                     new UnaryGatewayCall<>(
                             gatewayMethod, request, responseWriter, context, executor);
         } else {
             call =
-                    new StreamingGatewayCall<>(
-                                    gatewayMethod, request, responseWriter, context, executor)
-                            .start();
+                    new StreamingGatewayCall<>(gatewayMethod, request, responseWriter, context)
+                            .start(executor);
         }
         if (timeout.isPresent()) {
             context.addListener(

@@ -1,14 +1,10 @@
 package io.quorate.api.gateway;
 
-import io.grpc.Attributes;
 import io.grpc.Context;
 import io.grpc.Metadata;
-import io.grpc.MethodDescriptor;
-import io.grpc.ServerCall;
 import io.grpc.Status;
 import io.grpc.StatusException;
 import io.quorate.api.common.FairYield;
-import io.quorate.api.common.MemberScope;
 import io.quorate.api.common.memory.MemoryPool;
 import io.quorate.api.http.HttpRequest;
 import io.quorate.api.http.HttpResponseWriter;
@@ -16,7 +12,6 @@ import io.quorate.api.json.JsonException;
 
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.concurrent.Executor;
 
@@ -29,16 +24,10 @@ import java.util.concurrent.Executor;
  * parse each chunk. The newline is a separate chunk if both do not fit in the buffer of Go's HTTP
  * server.
  *
- * <p>The service's callbacks run serially, on an executor thread that exists only while events are
- * pending. The thread that observes an event records it, and events are delivered in this order:
- *
- * <pre>
- *   start -> ready | message | halfClose -> ... -> complete   closed by the service
- *                                               -> cancel     disconnect or invalid request
- * </pre>
+ * <p>The service's callbacks run on an executor thread that exists only while events are pending.
  */
-final class StreamingGatewayCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
-        implements GatewayCall, RequestStreamReader.Sink<ReqT> {
+final class StreamingGatewayCall<ReqT, RespT> extends GatewayCall<ReqT, RespT>
+        implements RequestStreamReader.Sink<ReqT> {
     /** The heap that a queued request occupies at least, even if it has no fields. */
     private static final int MIN_REQUEST_BYTES = 32;
 
@@ -48,32 +37,14 @@ final class StreamingGatewayCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
     private static final byte[] RESULT_SUFFIX = {'}'};
     private static final byte[] NEWLINE = {'\n'};
 
-    private enum Event {
-        START,
-        READY,
-        MESSAGE,
-        HALF_CLOSE,
-        COMPLETE,
-        CANCEL,
-        IDLE
-    }
-
-    private record PendingRequest<ReqT>(ReqT message, long bytes) {}
-
-    private final GatewayMethod<ReqT, RespT> gatewayMethod;
-    private final HttpRequest request;
-    private final HttpResponseWriter responseWriter;
-    private final Executor executor;
-    private final Context.CancellableContext context;
-
     /** Runs after the last callback, because the service may hold a request until then. */
     private final Runnable releaseRequestMemory;
 
     /** Confined to the thread that delivers the request body. */
     private final RequestStreamReader<ReqT> reader;
 
-    // Confined to the callback thread.
-    private ServerCall.Listener<ReqT> listener = new NoopListener<>();
+    /** Confined to the callbacks. */
+    private FairYield fairYield = new FairYield();
 
     /** Serializes writes, because both the service and a cancelling thread may write. */
     private final Object sendLock = new Object();
@@ -85,43 +56,33 @@ final class StreamingGatewayCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
     private boolean inLine;
 
     // Guarded by this.
-    private final ArrayDeque<PendingRequest<ReqT>> pendingRequests = new ArrayDeque<>(2);
     private long pendingBytes;
-    private int requestCount;
-    private int demand;
-    private boolean callbacksRunning;
-    private boolean started;
-    private boolean readyPending;
-    private boolean requestEnded;
-    private boolean halfClosed;
-    private boolean closed;
-    // Set if the gateway closed the call because the handler threw an exception. The handler's
-    // other threads cannot know this, so a later close() is ignored instead of throwing.
-    private boolean aborted;
-
-    /** Also read without the lock, by threads that must not wait for a write. */
-    private volatile boolean cancelled;
-
-    private boolean finalEventDelivered;
+    private boolean hasRequest;
+    private boolean finished;
 
     StreamingGatewayCall(
             GatewayMethod<ReqT, RespT> gatewayMethod,
             HttpRequest request,
             HttpResponseWriter responseWriter,
-            Context.CancellableContext context,
-            Executor executor) {
-        this.gatewayMethod = gatewayMethod;
-        this.request = request;
-        this.responseWriter = responseWriter;
-        this.context = context;
-        this.executor = executor;
+            Context.CancellableContext context) {
+        super(gatewayMethod, request, responseWriter, context);
         this.releaseRequestMemory = responseWriter.keepRequestMemory(() -> {});
         this.reader = new RequestStreamReader<>(gatewayMethod, responseWriter, this);
     }
 
     /** Starts the call on the service without waiting for the first request. */
-    StreamingGatewayCall<ReqT, RespT> start() {
-        scheduleCallbacks();
+    StreamingGatewayCall<ReqT, RespT> start(Executor executor) {
+        start(
+                gatewayMethod.definition().getServerCallHandler(),
+                GatewayMetadata.fromRequest(request));
+        // As in grpc-java, onReady follows the start so that the service can begin sending.
+        signalReady();
+        runOn(callbacks ->
+                executor.execute(
+                        context.wrap(() -> {
+                            fairYield = new FairYield();
+                            callbacks.run();
+                        })));
         return this;
     }
 
@@ -147,10 +108,7 @@ final class StreamingGatewayCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
         if (gatewayMethod.type().clientSendsOneMessage() && acceptsRequests()) {
             enqueue(gatewayMethod.emptyRequest(), 0);
         }
-        synchronized (this) {
-            requestEnded = true;
-        }
-        scheduleCallbacks();
+        halfClose();
     }
 
     /**
@@ -159,9 +117,7 @@ final class StreamingGatewayCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
      */
     @Override
     public synchronized boolean acceptsRequests() {
-        boolean singleRequestReceived =
-                requestCount > 0 && gatewayMethod.type().clientSendsOneMessage();
-        return !singleRequestReceived && !closed && !cancelled;
+        return isOpen() && !(hasRequest && gatewayMethod.type().clientSendsOneMessage());
     }
 
     /**
@@ -186,19 +142,18 @@ final class StreamingGatewayCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
     /** Blocks while the queue is full, which applies backpressure to the client. */
     @Override
     public void enqueue(ReqT message, long parsedBytes) {
+        long bytes = Math.max(MIN_REQUEST_BYTES, parsedBytes);
         synchronized (this) {
-            var pending = new PendingRequest<>(message, Math.max(MIN_REQUEST_BYTES, parsedBytes));
-            pendingRequests.add(pending);
-            pendingBytes += pending.bytes;
-            requestCount++;
+            pendingBytes += bytes;
+            hasRequest = true;
         }
-        scheduleCallbacks();
+        queueRequest(() -> deliver(message, bytes), 0);
         awaitQueueSpace();
     }
 
     private synchronized void awaitQueueSpace() {
         // The service may still hold a request after the call has been cancelled.
-        while (pendingBytes > RequestStreamReader.FREE_BYTES && !finalEventDelivered) {
+        while (pendingBytes > RequestStreamReader.FREE_BYTES && !finished) {
             try {
                 wait();
             } catch (InterruptedException e) {
@@ -210,182 +165,44 @@ final class StreamingGatewayCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
 
     @Override
     public void onWritable() {
-        synchronized (this) {
-            readyPending = true;
-        }
-        scheduleCallbacks();
+        signalReady();
     }
 
-    @Override
-    public void onCancel() {
-        cancel(Status.CANCELLED);
-    }
-
-    @Override
-    public void cancel(Status reason) {
-        if (tryCancel(reason) && reason.getCode() != Status.Code.CANCELLED) {
-            finishResponse(reason);
-        }
-    }
-
-    /** Cancels the call and notifies the service. Returns false if the call had already ended. */
-    private boolean tryCancel(Status reason) {
-        synchronized (this) {
-            if (closed || cancelled) {
-                return false;
-            }
-            cancelled = true;
-            notifyAll();
-        }
-        // Cancels the Context first, because a blocked handler cannot receive the callback.
-        context.cancel(reason.asRuntimeException());
-        scheduleCallbacks();
-        return true;
-    }
-
-    // ---- Listener callbacks
-
-    private void scheduleCallbacks() {
-        synchronized (this) {
-            if (callbacksRunning || peekEvent() == Event.IDLE) {
-                return;
-            }
-            callbacksRunning = true;
-        }
-        executor.execute(context.wrap(this::runCallbacks));
-    }
-
-    private void runCallbacks() {
-        var fairYield = new FairYield();
-        for (Event event = takeEvent(); event != Event.IDLE; event = takeEvent()) {
-            try {
-                dispatch(event);
-            } catch (RuntimeException | Error failure) {
-                MemberScope.current().failIfFatal(failure);
-                closeAfterException(HandlerErrors.toStatus(gatewayMethod, failure));
-            }
-            if (event == Event.COMPLETE || event == Event.CANCEL) releaseRequestMemory.run();
-            if (event == Event.MESSAGE && hasPendingRequests()) fairYield.yieldIfDue();
-        }
-    }
-
-    private synchronized boolean hasPendingRequests() {
-        return !pendingRequests.isEmpty();
-    }
-
-    private synchronized Event takeEvent() {
-        Event event = peekEvent();
-        switch (event) {
-            case START -> started = true;
-            case READY -> readyPending = false;
-            case HALF_CLOSE -> halfClosed = true;
-            case COMPLETE, CANCEL -> {
-                finalEventDelivered = true;
-                pendingRequests.clear();
-                notifyAll();
-            }
-            case MESSAGE -> demand--;
-            case IDLE -> callbacksRunning = false;
-        }
-        return event;
-    }
-
-    private Event peekEvent() {
-        if (finalEventDelivered) {
-            return Event.IDLE;
-        }
-        if (!started) {
-            return Event.START;
-        }
-        if (cancelled) {
-            return Event.CANCEL;
-        }
-        if (closed) {
-            return Event.COMPLETE;
-        }
-        if (readyPending) {
-            return Event.READY;
-        }
-        if (!pendingRequests.isEmpty()) {
-            return demand > 0 ? Event.MESSAGE : Event.IDLE;
-        }
-        return requestEnded && !halfClosed ? Event.HALF_CLOSE : Event.IDLE;
-    }
-
-    private void dispatch(Event event) {
-        switch (event) {
-            case START -> {
-                listener =
-                        gatewayMethod
-                                .definition()
-                                .getServerCallHandler()
-                                .startCall(this, GatewayMetadata.fromRequest(request));
-                // As in grpc-java, onReady follows the start so that the service can begin sending.
-                synchronized (this) {
-                    readyPending = true;
-                }
-            }
-            case READY -> listener.onReady();
-            case MESSAGE -> deliverRequest();
-            case HALF_CLOSE -> listener.onHalfClose();
-            case COMPLETE -> {
-                listener.onComplete();
-                context.cancel(null);
-            }
-            case CANCEL -> listener.onCancel();
-            case IDLE -> throw new AssertionError(event);
-        }
-    }
+    // ---- The service's side
 
     /** A request counts as queued, and keeps its reservation, until the service has handled it. */
-    private void deliverRequest() {
-        PendingRequest<ReqT> pending;
+    private void deliver(ReqT message, long bytes) {
+        invoke(() -> listener().onMessage(message));
         synchronized (this) {
-            pending = pendingRequests.remove();
+            pendingBytes -= bytes;
+            notifyAll();
+            if (pendingBytes == 0) return;
         }
-        try {
-            listener.onMessage(pending.message);
-        } finally {
-            synchronized (this) {
-                pendingBytes -= pending.bytes;
-                notifyAll();
-            }
-        }
-    }
-
-    private void closeAfterException(Status status) {
-        synchronized (this) {
-            if (isTerminated()) return;
-            aborted = true;
-        }
-        close(status, new Metadata());
-    }
-
-    private synchronized boolean isTerminated() {
-        return closed || cancelled;
-    }
-
-    // ---- io.grpc.ServerCall
-
-    @Override
-    public void request(int messageCount) {
-        synchronized (this) {
-            demand = (int) Math.min(Integer.MAX_VALUE, (long) demand + messageCount);
-        }
-        scheduleCallbacks();
+        fairYield.yieldIfDue();
     }
 
     @Override
-    public void sendHeaders(Metadata headers) {
-        // The head is sent with the first response, because an earlier failure changes the HTTP
-        // status.
+    protected void afterEnd(Status status, Metadata trailers) {
+        super.afterEnd(status, trailers);
+        if (!isCancelled()) endResponse(status);
+    }
+
+    @Override
+    protected void finish(Runnable lastCallback) {
+        synchronized (this) {
+            finished = true;
+            notifyAll();
+        }
+        invoke(lastCallback);
+        context.cancel(null);
+        releaseRequestMemory.run();
     }
 
     /** Consumes the message before it returns, blocking while the client applies backpressure. */
     @Override
     public void sendMessage(RespT message) {
         try (SerializedResponse response = gatewayMethod.serialize(message)) {
-            if (isTerminated()) return;
+            if (!isOpen()) return;
             if (response.isLarge()) {
                 stream(response);
             } else {
@@ -393,7 +210,7 @@ final class StreamingGatewayCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
                 write(() -> writeLine(json));
             }
         } catch (RuntimeException e) {
-            cancel(HandlerErrors.toStatus(gatewayMethod, e));
+            cancel(statusOf(e));
         }
     }
 
@@ -428,7 +245,7 @@ final class StreamingGatewayCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
     }
 
     private void requireOpen() {
-        if (isTerminated()) throw Status.CANCELLED.asRuntimeException();
+        if (!isOpen()) throw Status.CANCELLED.asRuntimeException();
     }
 
     /** Runs an action that writes to the body of a successful response. */
@@ -456,23 +273,7 @@ final class StreamingGatewayCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
     }
 
     @Override
-    public void close(Status status, Metadata trailers) {
-        synchronized (this) {
-            if (closed) {
-                if (aborted) return;
-                throw new IllegalStateException("call already closed");
-            }
-            closed = true;
-            notifyAll();
-            if (cancelled) {
-                return;
-            }
-        }
-        finishResponse(status);
-        scheduleCallbacks();
-    }
-
-    private void finishResponse(Status status) {
+    void endResponse(Status status) {
         synchronized (sendLock) {
             if (inLine) {
                 responseWriter.resetStream();
@@ -493,21 +294,6 @@ final class StreamingGatewayCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
 
     @Override
     public boolean isReady() {
-        return !isTerminated() && responseWriter.isReady();
-    }
-
-    @Override
-    public boolean isCancelled() {
-        return cancelled;
-    }
-
-    @Override
-    public Attributes getAttributes() {
-        return request.attributes();
-    }
-
-    @Override
-    public MethodDescriptor<ReqT, RespT> getMethodDescriptor() {
-        return gatewayMethod.definition().getMethodDescriptor();
+        return isOpen() && responseWriter.isReady();
     }
 }

@@ -2,14 +2,10 @@ package io.quorate.api.gateway;
 
 import static java.util.Objects.requireNonNull;
 
-import io.grpc.Attributes;
 import io.grpc.Context;
 import io.grpc.Metadata;
-import io.grpc.MethodDescriptor;
-import io.grpc.ServerCall;
 import io.grpc.Status;
 import io.grpc.StatusException;
-import io.quorate.api.common.MemberScope;
 import io.quorate.api.http.BufferedBody;
 import io.quorate.api.http.HttpRequest;
 import io.quorate.api.http.HttpResponseWriter;
@@ -25,24 +21,17 @@ import java.util.concurrent.Executor;
  * also sends the response, so there is no thread handoff. A large response is streamed by {@link
  * #sendMessage}, except for its last chunk, which waits for the status.
  */
-final class UnaryGatewayCall<ReqT, RespT> extends ServerCall<ReqT, RespT> implements GatewayCall {
+final class UnaryGatewayCall<ReqT, RespT> extends GatewayCall<ReqT, RespT> {
     private static final byte[] EMPTY = {};
 
-    private final GatewayMethod<ReqT, RespT> gatewayMethod;
-    private final HttpRequest request;
-    private final HttpResponseWriter responseWriter;
     private final Executor executor;
-    private final Context.CancellableContext context;
     private final BufferedBody body;
 
-    // Guarded by this. The JSON and the status are null until the service provides them.
-    private byte @Nullable [] unsentJson;
-    private @Nullable Status status;
-    private boolean streaming;
-    private boolean ended;
+    /** The end of the response; null until the service provides it. */
+    private volatile byte @Nullable [] unsentJson;
 
-    /** Also read without the lock, by threads that must not wait for a write. */
-    private volatile boolean cancelled;
+    /** Whether the head has been sent. Guarded by this. */
+    private boolean streaming;
 
     /**
      * Creates a call.
@@ -55,10 +44,7 @@ final class UnaryGatewayCall<ReqT, RespT> extends ServerCall<ReqT, RespT> implem
             HttpResponseWriter responseWriter,
             Context.CancellableContext context,
             Executor executor) {
-        this.gatewayMethod = gatewayMethod;
-        this.request = request;
-        this.responseWriter = responseWriter;
-        this.context = context;
+        super(gatewayMethod, request, responseWriter, context);
         this.executor = executor;
         this.body = new BufferedBody(request, responseWriter, gatewayMethod.jsonLimit());
     }
@@ -110,92 +96,32 @@ final class UnaryGatewayCall<ReqT, RespT> extends ServerCall<ReqT, RespT> implem
         // A slow client blocks the writing thread instead.
     }
 
-    @Override
-    public void onCancel() {
-        cancel(Status.CANCELLED);
-    }
-
-    /** Cancels the call and, unless the client has disconnected, reports the error. */
-    @Override
-    public void cancel(Status reason) {
-        synchronized (this) {
-            if (ended || cancelled) {
-                return;
-            }
-            cancelled = true;
-            notifyAll();
-        }
-        context.cancel(reason.asRuntimeException());
-        if (reason.getCode() != Status.Code.CANCELLED) fail(reason);
-    }
-
-    /** Sends an error response, or aborts a response that has started. */
-    private void fail(Status reason) {
-        if (isStreaming()) {
-            responseWriter.resetStream();
-        } else {
-            GatewayResponses.sendError(responseWriter, reason);
-        }
-    }
-
-    private synchronized boolean isStreaming() {
-        return streaming;
-    }
-
-    // ---- Service invocation and io.grpc.ServerCall
+    // ---- The service's side
 
     private void invokeService(ReqT message) {
-        ServerCall.Listener<ReqT> listener = new NoopListener<>();
-        try {
-            listener =
-                    gatewayMethod
-                            .definition()
-                            .getServerCallHandler()
-                            .startCall(this, GatewayMetadata.fromRequest(request));
-            if (!isClosed()) {
-                listener.onMessage(message);
-                listener.onHalfClose();
-            }
-        } catch (RuntimeException | Error failure) {
-            MemberScope.current().failIfFatal(failure);
-            close(HandlerErrors.toStatus(gatewayMethod, failure), new Metadata());
-        }
-        if (awaitClose()) {
-            sendResponse();
-            listener.onComplete();
-        } else {
-            listener.onCancel();
-        }
+        runWithRequest(
+                gatewayMethod.definition().getServerCallHandler(),
+                GatewayMetadata.fromRequest(request),
+                message);
+    }
+
+    @Override
+    protected void finish(Runnable lastCallback) {
+        if (!isCancelled()) endResponse(finalStatus());
+        lastCallback.run();
         context.cancel(null);
     }
 
-    private synchronized boolean isClosed() {
-        return status != null;
-    }
-
-    /** Blocks until the service closes the call. Returns false if the call was cancelled first. */
-    private synchronized boolean awaitClose() {
-        while (status == null && !cancelled) {
-            try {
-                wait();
-            } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
-                return false;
-            }
-        }
-        ended = !cancelled;
-        return ended;
-    }
-
-    private void sendResponse() {
-        Status status = requireNonNull(this.status);
+    @Override
+    void endResponse(Status status) {
         byte[] json = unsentJson;
         unsentJson = null;
         if (!status.isOk()) {
-            fail(status);
+            if (isStreaming()) responseWriter.resetStream();
+            else GatewayResponses.sendError(responseWriter, status);
         } else if (json == null) {
-            fail(Status.INTERNAL.withDescription("Completed without a response"));
-        } else if (streaming) {
+            endResponse(Status.INTERNAL.withDescription("Completed without a response"));
+        } else if (isStreaming()) {
             responseWriter.write(json);
             responseWriter.end();
         } else {
@@ -203,26 +129,17 @@ final class UnaryGatewayCall<ReqT, RespT> extends ServerCall<ReqT, RespT> implem
         }
     }
 
-    @Override
-    public void request(int messages) {
-        // The only request is delivered regardless of demand.
-    }
-
-    @Override
-    public void sendHeaders(Metadata headers) {
-        // Response metadata is not forwarded.
+    private synchronized boolean isStreaming() {
+        return streaming;
     }
 
     /** Consumes the message before it returns, blocking while the client applies backpressure. */
     @Override
     public void sendMessage(RespT message) {
         try (SerializedResponse response = gatewayMethod.serialize(message)) {
-            byte[] json = response.isLarge() ? stream(response) : response.toJson(EMPTY, EMPTY);
-            synchronized (this) {
-                unsentJson = json;
-            }
+            unsentJson = response.isLarge() ? stream(response) : response.toJson(EMPTY, EMPTY);
         } catch (RuntimeException e) {
-            close(HandlerErrors.toStatus(gatewayMethod, e), new Metadata());
+            close(statusOf(e), new Metadata());
         }
     }
 
@@ -238,34 +155,10 @@ final class UnaryGatewayCall<ReqT, RespT> extends ServerCall<ReqT, RespT> implem
 
     private void writeChunk(byte[] chunk) {
         synchronized (this) {
-            if (cancelled) throw Status.CANCELLED.asRuntimeException();
+            if (isCancelled()) throw Status.CANCELLED.asRuntimeException();
             if (!streaming) responseWriter.begin(GatewayResponses.OK_HEAD);
             streaming = true;
         }
         responseWriter.write(chunk);
-    }
-
-    /** Records the first status only, so an exception thrown after closing is ignored. */
-    @Override
-    public synchronized void close(Status closeStatus, Metadata trailers) {
-        if (status == null) {
-            status = closeStatus;
-            notifyAll();
-        }
-    }
-
-    @Override
-    public boolean isCancelled() {
-        return cancelled;
-    }
-
-    @Override
-    public Attributes getAttributes() {
-        return request.attributes();
-    }
-
-    @Override
-    public MethodDescriptor<ReqT, RespT> getMethodDescriptor() {
-        return gatewayMethod.definition().getMethodDescriptor();
     }
 }

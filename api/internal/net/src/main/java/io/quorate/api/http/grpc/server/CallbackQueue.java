@@ -9,9 +9,10 @@ import java.util.Queue;
 import java.util.concurrent.Executor;
 
 /**
- * The pending callbacks of one side of an {@link InProcessCall}. They run one at a time: first the
- * signals, then the requested messages, then the end. Thread-safe. No callback runs under the
- * monitor, and none may throw.
+ * The pending callbacks of a {@link HandlerCall} or an {@link InProcessCall}. They run one at a
+ * time: first the signals, then the requested messages, then the end. The ready callback takes
+ * turns with the messages, so that neither can starve the other. Thread-safe. No callback runs
+ * under the monitor, and none may throw.
  */
 final class CallbackQueue {
     private static final int CALLBACKS_PER_YIELD = 256;
@@ -24,10 +25,12 @@ final class CallbackQueue {
     // Guarded by this.
     private final Queue<Runnable> signals = new ArrayDeque<>(2);
     private final Queue<Message> messages = new ArrayDeque<>(2);
+    private @Nullable Runnable ready;
     private @Nullable Runnable end;
     private @Nullable Executor executor;
     private long demand;
     private long queuedBytes;
+    private boolean readyRanLast;
     private boolean isRunning;
     private boolean isAborted;
 
@@ -56,21 +59,35 @@ final class CallbackQueue {
         schedule();
     }
 
+    /** Sets the ready callback. It runs once, however often it has been set in the meantime. */
+    void ready(Runnable callback) {
+        synchronized (this) {
+            if (!isAborted) ready = callback;
+        }
+        schedule();
+    }
+
     /** Adds a message, after waiting for room. Returns false after an interrupt, which is kept. */
     boolean add(Runnable delivery, int bytes) {
         synchronized (this) {
-            try {
-                while (!isAborted && !hasRoom()) wait();
-            } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
-                return false;
-            }
+            if (!awaitRoom()) return false;
             if (isAborted) return true;
             messages.add(new Message(delivery, bytes));
             queuedBytes += bytes;
         }
         schedule();
         return true;
+    }
+
+    /** Waits for room or an abort. Returns false after an interrupt, which is kept. */
+    synchronized boolean awaitRoom() {
+        try {
+            while (!isAborted && !hasRoom()) wait();
+            return true;
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return false;
+        }
     }
 
     synchronized boolean hasRoom() {
@@ -108,6 +125,7 @@ final class CallbackQueue {
             isAborted = true;
             signals.clear();
             messages.clear();
+            ready = null;
             end = last;
             notifyAll();
         }
@@ -133,13 +151,23 @@ final class CallbackQueue {
     }
 
     private boolean hasNext() {
-        return !signals.isEmpty() || (messages.isEmpty() ? end != null : demand > 0);
+        return !signals.isEmpty() || ready != null || hasMessageOrEnd();
+    }
+
+    private boolean hasMessageOrEnd() {
+        return messages.isEmpty() ? end != null : demand > 0;
     }
 
     private synchronized @Nullable Runnable next() {
         isRunning = hasNext();
         if (!isRunning) return null;
         if (!signals.isEmpty()) return signals.remove();
+        readyRanLast = ready != null && !(readyRanLast && hasMessageOrEnd());
+        if (readyRanLast) {
+            Runnable callback = ready;
+            ready = null;
+            return callback;
+        }
         if (messages.isEmpty()) {
             Runnable last = end;
             end = null;

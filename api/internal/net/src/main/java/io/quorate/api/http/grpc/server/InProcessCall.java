@@ -57,7 +57,7 @@ final class InProcessCall<ReqT, RespT> extends ClientCall<ReqT, RespT> {
         this.settings = settings;
         this.callbacks =
                 new CallbackQueue(
-                        settings.streamQueueBytes(), () -> requireNonNull(server).onWritable());
+                        settings.streamQueueBytes(), () -> requireNonNull(server).signalReady());
     }
 
     // ---- io.grpc.ClientCall
@@ -82,7 +82,7 @@ final class InProcessCall<ReqT, RespT> extends ClientCall<ReqT, RespT> {
     public void request(int messages) {
         callbacks.request(messages);
         InProcessServerCall<?, ?> target = server;
-        if (target != null && awaitsRequest.getAndSet(false)) target.onWritable();
+        if (target != null && awaitsRequest.getAndSet(false)) target.signalReady();
     }
 
     /**
@@ -111,7 +111,7 @@ final class InProcessCall<ReqT, RespT> extends ClientCall<ReqT, RespT> {
     public void halfClose() {
         InProcessServerCall<?, ?> target = server;
         if (target == null) return;
-        target.onHalfClose();
+        target.halfClose();
         target.open(runsOnCaller);
     }
 
@@ -124,7 +124,7 @@ final class InProcessCall<ReqT, RespT> extends ClientCall<ReqT, RespT> {
     void fail(Status status) {
         InProcessServerCall<?, ?> target = server;
         callbacks.abort(() -> deliverClose(status, new Metadata()));
-        if (target != null) target.cancel(status);
+        if (target != null) target.tryCancel(status);
     }
 
     /** Uses the messages of grpc-go, which etcd's clients print. */

@@ -5,7 +5,6 @@ import io.grpc.Context;
 import io.grpc.Deadline;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
-import io.grpc.ServerCall;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.Status;
 import io.grpc.StatusException;
@@ -22,28 +21,17 @@ import java.io.UncheckedIOException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicReference;
 
 /**
  * The handler's side of an {@link InProcessCall}. Its context is independent of the caller's. As on
  * a socket, its callbacks have a thread only while events are pending. Thread-safe.
  */
-final class InProcessServerCall<ReqT, RespT> extends ServerCall<ReqT, RespT> {
+final class InProcessServerCall<ReqT, RespT> extends HandlerCall<ReqT, RespT> {
     static final Status DEADLINE_EXCEEDED =
             Status.DEADLINE_EXCEEDED.withDescription("context deadline exceeded");
 
     /** Measuring loads protobuf's descriptors, and a copy is no larger than the caller's object. */
     private static final int MAX_UNMEASURED_BYTES = 1 << 10;
-
-    private enum State {
-        OPEN,
-        CLOSED,
-        CANCELLED
-    }
-
-    private interface Callback {
-        void run() throws StatusException;
-    }
 
     private final InProcessServer.Connection connection;
     private final GrpcServer server;
@@ -52,13 +40,8 @@ final class InProcessServerCall<ReqT, RespT> extends ServerCall<ReqT, RespT> {
     private final Executor executor;
     private final RequestMemory memory;
     private final @Nullable Deadline deadline;
-    private final CallbackQueue callbacks;
     private final Context.CancellableContext context = Context.ROOT.withCancellation();
-    private final AtomicReference<State> state = new AtomicReference<>(State.OPEN);
     private volatile @Nullable Future<?> deadlineTimer;
-
-    /** Confined to the callbacks. */
-    private Listener<ReqT> listener = new Listener<>() {};
 
     InProcessServerCall(
             InProcessServer.Connection connection,
@@ -68,6 +51,14 @@ final class InProcessServerCall<ReqT, RespT> extends ServerCall<ReqT, RespT> {
             Executor executor,
             RequestMemory memory,
             @Nullable Deadline deadline) {
+        super(
+                definition.getMethodDescriptor(),
+                executor.equals(server.executor())
+                        ? Attributes.EMPTY
+                        : Attributes.newBuilder()
+                                .set(ConnectionAttributes.EXECUTOR, executor)
+                                .build(),
+                server.settings().streamQueueBytes());
         this.executor = executor;
         this.connection = connection;
         this.server = server;
@@ -75,16 +66,13 @@ final class InProcessServerCall<ReqT, RespT> extends ServerCall<ReqT, RespT> {
         this.definition = definition;
         this.memory = memory;
         this.deadline = deadline;
-        this.callbacks = new CallbackQueue(server.settings().streamQueueBytes(), () -> {});
     }
 
     // ---- Events from the client's side
 
     void start(Metadata headers) {
-        callbacks.signal(
-                guarded(() ->
-                        listener = definition.getServerCallHandler().startCall(this, headers)));
-        if (!getMethodDescriptor().getType().serverSendsOneMessage()) onWritable();
+        start(definition.getServerCallHandler(), headers);
+        if (!getMethodDescriptor().getType().serverSendsOneMessage()) signalReady();
         connection.register(client);
     }
 
@@ -95,7 +83,7 @@ final class InProcessServerCall<ReqT, RespT> extends ServerCall<ReqT, RespT> {
      */
     void open(boolean runsOnCaller) {
         if (runsOnCaller) {
-            callbacks.open(context::run);
+            runOn(context::run);
             return;
         }
         if (deadline != null && deadlineTimer == null) {
@@ -104,9 +92,9 @@ final class InProcessServerCall<ReqT, RespT> extends ServerCall<ReqT, RespT> {
                             () -> client.fail(DEADLINE_EXCEEDED),
                             deadline.timeRemaining(TimeUnit.NANOSECONDS));
             deadlineTimer = timer;
-            if (state.get() != State.OPEN) timer.cancel(false);
+            if (!isOpen()) timer.cancel(false);
         }
-        callbacks.open(task -> executor.execute(context.wrap(task)));
+        runOn(task -> executor.execute(context.wrap(task)));
     }
 
     /** Blocks while the handler has too many unread requests. */
@@ -114,15 +102,15 @@ final class InProcessServerCall<ReqT, RespT> extends ServerCall<ReqT, RespT> {
         int limit = server.settings().maxMessageBytes();
         if (bytes.length > limit) {
             client.fail(InProcessCall.tooLarge("grpc: received", bytes.length, limit));
-        } else if (!callbacks.add(
-                guarded(() -> deliver(bytes)),
+        } else if (!queueRequest(
+                () -> invoke(() -> deliver(bytes)),
                 bytes.length + InProcessCall.MESSAGE_OVERHEAD_BYTES)) {
             client.cancel("interrupted", null);
         }
     }
 
     /** A single request keeps its reservation until the call ends. */
-    private void deliver(byte[] bytes) throws StatusException {
+    private void deliver(byte[] bytes) {
         MethodDescriptor<ReqT, RespT> method = getMethodDescriptor();
         boolean isSingle = method.getType().clientSendsOneMessage();
         ServerMemory serverMemory = server.settings().memory();
@@ -139,9 +127,13 @@ final class InProcessServerCall<ReqT, RespT> extends ServerCall<ReqT, RespT> {
             // Unlike the parser, the measurement names a limit that the request exceeds.
             serverMemory.classifier().parsedBytes(method, bytes);
             throw unparsable;
+        } catch (StatusException e) {
+            throw e.getStatus().asRuntimeException();
         }
-        if (isSingle && !memory.retain()) throw GrpcServerConnection.OVERLOADED.asException();
-        listener.onMessage(request);
+        if (isSingle && !memory.retain()) {
+            throw GrpcServerConnection.OVERLOADED.asRuntimeException();
+        }
+        listener().onMessage(request);
         if (!isSingle) memory.reserve(0);
     }
 
@@ -149,66 +141,48 @@ final class InProcessServerCall<ReqT, RespT> extends ServerCall<ReqT, RespT> {
         memory.setOutputBytes(bytes);
     }
 
-    void onHalfClose() {
-        callbacks.end(guarded(() -> listener.onHalfClose()));
+    // ---- The handler's side
+
+    @Override
+    protected void invoke(Runnable callback) {
+        try {
+            callback.run();
+        } catch (RuntimeException | Error e) {
+            Metadata trailers = Status.trailersFromThrowable(e);
+            close(connection.statusOf(e), trailers == null ? new Metadata() : trailers);
+        }
     }
 
-    void onWritable() {
-        callbacks.signal(guarded(() -> listener.onReady()));
-    }
-
-    void cancel(Status reason) {
-        if (!state.compareAndSet(State.OPEN, State.CANCELLED)) return;
-        memory.cancel();
-        // A blocked handler cannot receive the callback. The context's listeners may block.
-        executor.execute(() -> context.cancel(reason.asRuntimeException()));
-        finish(() -> {
-            context.cancel(reason.asRuntimeException());
-            listener.onCancel();
-        });
-    }
-
-    private void finish(Callback last) {
-        callbacks.abort(() -> {
-            guarded(last).run();
-            context.cancel(null);
-            // One reference is the connection's, and the other the handler's.
-            memory.release();
-            memory.release();
-            connection.unregister(client);
-        });
-        callbacks.open(executor);
+    @Override
+    protected void afterEnd(Status status, Metadata trailers) {
+        if (isCancelled()) {
+            memory.cancel();
+            // A blocked handler cannot receive the callback. The context's listeners may block.
+            executor.execute(() -> context.cancel(status.asRuntimeException()));
+        } else {
+            client.onClose(status, trailers);
+        }
+        // The call may end before it has been opened.
+        runOn(executor);
         Future<?> timer = deadlineTimer;
         if (timer != null) timer.cancel(false);
     }
 
-    private Runnable guarded(Callback callback) {
-        return () -> {
-            try {
-                callback.run();
-            } catch (StatusException | RuntimeException | Error e) {
-                Metadata trailers = Status.trailersFromThrowable(e);
-                close(connection.statusOf(e), trailers == null ? new Metadata() : trailers);
-            }
-        };
-    }
-
-    // ---- io.grpc.ServerCall
-
     @Override
-    public void request(int messages) {
-        callbacks.request(messages);
-    }
-
-    @Override
-    public void sendHeaders(Metadata headers) {
-        // The client has no use for response metadata.
+    protected void finish(Runnable lastCallback) {
+        if (isCancelled()) context.cancel(finalStatus().asRuntimeException());
+        invoke(lastCallback);
+        context.cancel(null);
+        // One reference is the connection's, and the other the handler's.
+        memory.release();
+        memory.release();
+        connection.unregister(client);
     }
 
     @Override
     public void sendMessage(RespT message) {
         if (deadline != null && deadline.isExpired()) client.fail(DEADLINE_EXCEEDED);
-        if (state.get() != State.OPEN) return;
+        if (!isOpen()) return;
         try (InputStream in = getMethodDescriptor().streamResponse(message)) {
             client.onResponse(in);
         } catch (IOException e) {
@@ -217,33 +191,9 @@ final class InProcessServerCall<ReqT, RespT> extends ServerCall<ReqT, RespT> {
     }
 
     @Override
-    public void close(Status status, Metadata trailers) {
-        if (!state.compareAndSet(State.OPEN, State.CLOSED)) return;
-        client.onClose(status, trailers);
-        finish(() -> listener.onComplete());
-    }
-
-    @Override
     public boolean isReady() {
-        return state.get() == State.OPEN
+        return isOpen()
                 && client.isReady(
                         server.settings().memory().hasRoom(0, ServerMemory.Priority.OPPORTUNISTIC));
-    }
-
-    @Override
-    public boolean isCancelled() {
-        return state.get() == State.CANCELLED;
-    }
-
-    @Override
-    public Attributes getAttributes() {
-        return executor.equals(server.executor())
-                ? Attributes.EMPTY
-                : Attributes.newBuilder().set(ConnectionAttributes.EXECUTOR, executor).build();
-    }
-
-    @Override
-    public MethodDescriptor<ReqT, RespT> getMethodDescriptor() {
-        return definition.getMethodDescriptor();
     }
 }

@@ -2,7 +2,6 @@ package io.quorate.engine.service.host.grpc;
 
 import com.google.protobuf.Message;
 
-import io.grpc.Attributes;
 import io.grpc.Context;
 import io.grpc.Deadline;
 import io.grpc.Metadata;
@@ -12,6 +11,7 @@ import io.grpc.ServerCallHandler;
 import io.grpc.Status;
 import io.quorate.api.common.PluginFailureException;
 import io.quorate.api.http.GrpcTimeout;
+import io.quorate.api.http.grpc.server.HandlerCall;
 import io.quorate.engine.service.extension.MessageSizes;
 import io.quorate.engine.service.host.call.CallScope;
 import io.quorate.engine.service.host.call.MemberAccess;
@@ -35,18 +35,13 @@ import java.util.function.Supplier;
 
 /**
  * A gRPC call as a plugin sees it. One virtual thread per call invokes the plugin's callbacks
- * serially, each on one of the plugin's threads and within its timeout:
- *
- * <pre>
- *   start -> ready | message | halfClose -> ... -> complete   closed by the plugin
- *                                               -> cancel     disconnect, deadline or failure
- * </pre>
+ * serially, each on one of the plugin's threads and within its timeout.
  *
  * <p>Helidon sees only serialized messages, so no plugin code runs on its threads. This class
  * supplies the statuses for exceptions, deadlines and inbound demand (ADR 4, D4, D11 and D15).
  * Thread-safe.
  */
-final class PluginCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
+final class PluginCall<ReqT, RespT> extends HandlerCall<ReqT, RespT>
         implements CallScope.Client, ResponseQueue.Listener {
     private static final Metadata.Key<String> TIMEOUT_HEADER =
             Metadata.Key.of("grpc-timeout", Metadata.ASCII_STRING_MARSHALLER);
@@ -54,18 +49,10 @@ final class PluginCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
     /** A message without a descriptor may have an object for every two bytes. */
     private static final long LITE_MESSAGE_EXPANSION = 48;
 
-    private enum Event {
-        READY,
-        MESSAGE,
-        HALF_CLOSE,
-        END
-    }
-
     private final MethodDescriptor<ReqT, RespT> method;
     private final Supplier<ServerCallHandler<ReqT, RespT>> handler;
     private final PluginRunner plugin;
     private final Metadata headers;
-    private final Attributes attributes;
     private final GuardedStream stream;
     private final CallScope scope;
     private final ResponseQueue responses;
@@ -77,18 +64,13 @@ final class PluginCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
     /** Completes when the status is final. */
     private final CompletableFuture<Boolean> ended = new CompletableFuture<>();
 
-    private volatile Listener<ReqT> listener = new Listener<>() {};
     private volatile Context.@Nullable CancellableContext context;
-    private volatile boolean cancelled;
 
     /** When the running callback times out; null between callbacks. */
     private volatile @Nullable Deadline callbackDeadline;
 
-    // Guarded by this.
-    private byte @Nullable [] pendingRequest;
-    private long demand;
-    private boolean readyPending = true;
-    private boolean halfClosePending;
+    /** Whether the previous callback has returned. Confined to the call's thread. */
+    private boolean responsive = true;
 
     /**
      * Creates a call.
@@ -103,11 +85,11 @@ final class PluginCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
             ServerCall<byte[], byte[]> transport,
             Metadata headers,
             GrpcStream stream) {
+        super(method, stream.connection().attributes(), /* queueBytes= */ 1);
         this.method = method;
         this.handler = handler;
         this.plugin = plugin;
         this.headers = headers;
-        this.attributes = stream.connection().attributes();
         this.stream = stream.stream();
         this.scope =
                 new CallScope(
@@ -115,7 +97,7 @@ final class PluginCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
                         plugin,
                         "/" + method.getFullMethodName(),
                         headers,
-                        attributes,
+                        getAttributes(),
                         this);
         this.responses = new ResponseQueue(transport, stream, member, this);
         this.requestCharge = member.memory().forCall();
@@ -145,7 +127,9 @@ final class PluginCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
         if (admission.isOk()) {
             Deadline callDeadline = deadline;
             stream.onCallStart();
-            Thread.ofVirtual().name("extension-call").start(() -> run(callDeadline));
+            start((_, _) -> startService(callDeadline), headers);
+            signalReady();
+            Thread.ofVirtual().name("extension-call").start(this::run);
         } else {
             fail(admission);
             scope.close();
@@ -153,12 +137,14 @@ final class PluginCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
         return new Listener<>() {
             @Override
             public void onMessage(byte[] message) {
-                offer(message);
+                // Blocks until the plugin has asked for the message, or the call is closed.
+                queueRequest(() -> deliverRequest(message), 1);
+                awaitRoom();
             }
 
             @Override
             public void onHalfClose() {
-                signal(() -> halfClosePending = true);
+                halfClose();
             }
 
             @Override
@@ -166,24 +152,6 @@ final class PluginCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
                 fail(Status.INTERNAL.withDescription("the transport has failed"));
             }
         };
-    }
-
-    /**
-     * Blocks the stream's thread until the plugin has asked for the message, or the call is closed.
-     */
-    private synchronized void offer(byte[] message) {
-        pendingRequest = message;
-        notifyAll();
-        try {
-            while (pendingRequest != null && !isClosed()) wait();
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
-    }
-
-    private synchronized void signal(Runnable change) {
-        change.run();
-        notifyAll();
     }
 
     private void failUnless(
@@ -198,46 +166,41 @@ final class PluginCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
 
     // ---- The plugin's callbacks
 
-    private void run(@Nullable Deadline deadline) {
+    private void run() {
         try (scope;
                 requestCharge) {
-            boolean responsive = invoke(() -> startService(deadline));
-            for (Event event = nextEvent(); event != Event.END; event = nextEvent()) {
-                responsive =
-                        switch (event) {
-                            case READY -> invoke(() -> listener.onReady());
-                            case MESSAGE -> deliverRequest();
-                            default -> deliverHalfClose();
-                        };
-            }
-            if (context != null) finishService(responsive);
+            runOnThisThread();
         } finally {
             stream.onCallEnd();
         }
     }
 
-    private void startService(@Nullable Deadline deadline) {
+    private Listener<ReqT> startService(@Nullable Deadline deadline) {
         Context.CancellableContext created =
                 deadline == null
                         ? Context.ROOT.withCancellation()
                         : Context.ROOT.withDeadline(deadline, plugin.deadlines());
         context = created;
-        created.run(() -> listener = handler.get().startCall(this, headers));
+        Context previous = created.attach();
+        try {
+            return handler.get().startCall(this, headers);
+        } finally {
+            created.detach(previous);
+        }
     }
 
     /** Delivers the last callback, unless an earlier one may still be running. */
-    private void finishService(boolean responsive) {
-        Context.CancellableContext current = Objects.requireNonNull(context);
+    @Override
+    protected void finish(Runnable lastCallback) {
+        // A call that the plugin has closed can still fail while its responses are written.
+        ended.join();
+        Context.CancellableContext current = context;
+        if (current == null) return;
         var _ =
                 scope.run(
                                 () -> {
                                     try (current) {
-                                        if (responsive) {
-                                            current.run(
-                                                    cancelled
-                                                            ? listener::onCancel
-                                                            : listener::onComplete);
-                                        }
+                                        if (responsive) current.run(lastCallback);
                                     }
                                 })
                         .join();
@@ -251,47 +214,17 @@ final class PluginCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
         }
     }
 
-    private synchronized Event nextEvent() {
-        while (!cancelled && !ended.isDone()) {
-            if (!isClosed()) {
-                if (pendingRequest != null && demand > 0) return Event.MESSAGE;
-                if (pendingRequest == null && halfClosePending) {
-                    halfClosePending = false;
-                    return Event.HALF_CLOSE;
-                }
-                if (readyPending) {
-                    readyPending = false;
-                    return Event.READY;
-                }
-            }
-            try {
-                wait();
-            } catch (InterruptedException e) {
-                throw new AssertionError("the call's thread is never interrupted", e);
-            }
-        }
-        return Event.END;
-    }
-
-    private boolean deliverRequest() {
-        byte[] message;
-        synchronized (this) {
-            message = Objects.requireNonNull(pendingRequest);
-            pendingRequest = null;
-            demand--;
-            notifyAll();
-        }
+    private void deliverRequest(byte[] message) {
         // The credentials of a long-lived stream can expire, and auth can be enabled meanwhile.
         Status admission = method.getType().clientSendsOneMessage() ? Status.OK : scope.admit();
         if (admission.isOk() && !requestCharge.growTo(message.length + parsedBytes(message))) {
             admission = Statuses.OVERLOADED;
         }
         if (admission.isOk()) {
-            return invoke(
-                    () -> listener.onMessage(method.parseRequest(new SerializedMessage(message))));
+            invoke(() -> listener().onMessage(method.parseRequest(new SerializedMessage(message))));
+        } else {
+            fail(admission);
         }
-        fail(admission);
-        return true;
     }
 
     private long parsedBytes(byte[] message) {
@@ -304,39 +237,41 @@ final class PluginCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
                 : LITE_MESSAGE_EXPANSION * message.length;
     }
 
-    private boolean deliverHalfClose() {
+    @Override
+    protected void deliverHalfClose() {
         // A client can delay the end of its request, and the method runs only now.
         Status admission = scope.admit();
         if (!admission.isOk()) {
             fail(admission);
-            return true;
+            return;
         }
-        boolean responsive = invoke(() -> listener.onHalfClose());
+        super.deliverHalfClose();
         if (method.getType().serverSendsOneMessage()) {
             failUnless(
                     closed,
                     plugin.timeout().toNanos(),
                     () -> plugin.reportNoResponse(method.getFullMethodName()));
         }
-        return responsive;
     }
 
-    /** Runs a callback in the call's context. Returns false if it may still be running. */
-    private boolean invoke(Runnable callback) {
+    /** Runs a callback in the call's context. */
+    @Override
+    protected void invoke(Runnable callback) {
         callbackDeadline = Deadline.after(plugin.timeout().toNanos(), TimeUnit.NANOSECONDS);
         Status status =
                 scope.run(
                                 () -> {
                                     Context current = context;
-                                    if (!cancelled) {
+                                    if (!isCancelled()) {
                                         (current == null ? Context.ROOT : current).run(callback);
                                     }
                                 })
                         .join();
         if (!status.isOk() && !isClosed()) fail(status);
         callbackDeadline = null;
-        return !(status.getCause() instanceof PluginFailureException failure)
-                || failure.reason() != PluginFailureException.Reason.TIMED_OUT;
+        responsive =
+                !(status.getCause() instanceof PluginFailureException failure)
+                        || failure.reason() != PluginFailureException.Reason.TIMED_OUT;
     }
 
     // ---- Completion
@@ -349,10 +284,11 @@ final class PluginCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
     @Override
     public void fail(Status status) {
         synchronized (this) {
-            if (cancelled || !responses.abort(status)) return;
-            cancelled = true;
+            if (isCancelled() || !responses.abort(status)) return;
+            tryCancel(status);
         }
         markClosed();
+        ended.complete(true);
         Context.CancellableContext current = context;
         // The context's listeners are plugin code, and a running callback may be waiting for them.
         if (current != null) {
@@ -362,12 +298,13 @@ final class PluginCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
 
     private void markClosed() {
         scope.endRequests();
-        signal(() -> closed.complete(true));
+        closed.complete(true);
+        stopCallbacks();
     }
 
     @Override
     public void onReady() {
-        signal(() -> readyPending = true);
+        signalReady();
     }
 
     @Override
@@ -382,7 +319,11 @@ final class PluginCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
                 code.name(),
                 Objects.requireNonNullElse(status.getDescription(), ""),
                 code == Status.Code.UNAUTHENTICATED || code == Status.Code.PERMISSION_DENIED);
-        signal(() -> ended.complete(true));
+        // After fail() has replaced the status, it must be the one that ends the call.
+        synchronized (this) {
+            super.close(status, new Metadata());
+        }
+        ended.complete(true);
     }
 
     @Override
@@ -395,11 +336,6 @@ final class PluginCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
     }
 
     // ---- io.grpc.ServerCall
-
-    @Override
-    public void request(int messages) {
-        signal(() -> demand += messages);
-    }
 
     @Override
     public void sendHeaders(Metadata responseHeaders) {
@@ -434,20 +370,5 @@ final class PluginCall<ReqT, RespT> extends ServerCall<ReqT, RespT>
     @Override
     public boolean isReady() {
         return responses.isReady();
-    }
-
-    @Override
-    public boolean isCancelled() {
-        return cancelled;
-    }
-
-    @Override
-    public Attributes getAttributes() {
-        return attributes;
-    }
-
-    @Override
-    public MethodDescriptor<ReqT, RespT> getMethodDescriptor() {
-        return method;
     }
 }
