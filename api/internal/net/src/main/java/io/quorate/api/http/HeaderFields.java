@@ -6,6 +6,7 @@ import org.jspecify.annotations.Nullable;
 
 import java.nio.charset.StandardCharsets;
 import java.util.Locale;
+import java.util.function.BiConsumer;
 
 /**
  * An immutable list of response header fields. The encoding for each HTTP version is computed once,
@@ -41,6 +42,13 @@ public final class HeaderFields {
             if (c < ' ' || c == 0x7f) sanitized = sanitized.replace(c, ' ');
         }
         return sanitized;
+    }
+
+    /** Passes the name and value of each field to the action, in order. */
+    public void forEach(BiConsumer<String, String> action) {
+        for (int i = 0; i < namesAndValues.length; i += 2) {
+            action.accept(namesAndValues[i], namesAndValues[i + 1]);
+        }
     }
 
     /** Returns whether there is a field with this name, in any case. */

@@ -22,9 +22,7 @@ import io.quorate.api.gateway.GrpcGateway;
 import io.quorate.api.http.ConnectionAttributes;
 import io.quorate.api.http.HttpHandler;
 import io.quorate.api.http.HttpRequest;
-import io.quorate.api.http.server.filter.CorsFilter;
-import io.quorate.api.http.server.filter.FilteredHttpHandler;
-import io.quorate.api.http.server.filter.HostAllowlistFilter;
+import io.quorate.api.http.server.filter.BrowserFilter;
 import io.quorate.api.http.server.filter.OriginPolicy;
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.api.proto.RangeRequest;
@@ -91,10 +89,11 @@ public final class ClientServices {
         HttpHandler gatewayHandler =
                 config.get(ENABLE_GRPC_GATEWAY) ? createGateway() : HttpHandler.NONE;
         HttpHandler filteredGateway =
-                new FilteredHttpHandler(
-                        gatewayHandler,
-                        new HostAllowlistFilter(config.get(HOST_WHITELIST)),
-                        new CorsFilter(config.get(CORS), extensions.hostNames()));
+                new BrowserFilter(
+                                config.get(HOST_WHITELIST),
+                                config.get(CORS),
+                                extensions.hostNames())
+                        .protect(gatewayHandler);
         this.httpHandler =
                 filteredGateway.orElse(extensions.open(createExtensionHost(extensions, support)));
         this.registry = createDiscoveryService();

@@ -10,9 +10,7 @@ import static io.quorate.engine.settings.SecuritySettings.HOST_WHITELIST;
 import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.MemberUrl;
 import io.quorate.api.http.HttpHandler;
-import io.quorate.api.http.server.filter.CorsFilter;
-import io.quorate.api.http.server.filter.FilteredHttpHandler;
-import io.quorate.api.http.server.filter.HostAllowlistFilter;
+import io.quorate.api.http.server.filter.BrowserFilter;
 import io.quorate.api.optional.OptionalModules;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.plugin.PluginOrigin;
@@ -98,17 +96,16 @@ public final class HttpExtensions {
 
     /** Opens the extensions, each behind the host allowlist and the CORS policy. */
     HttpHandler open(ExtensionHost host) {
-        HostAllowlistFilter hostFilter = new HostAllowlistFilter(config.get(HOST_WHITELIST));
         HttpHandler combinedHandler = HttpHandler.NONE;
         for (HttpExtension extension : enabledExtensions) {
-            CorsFilter cors =
+            BrowserFilter filter =
                     extension.allowsCors()
-                            ? new CorsFilter(config.get(CORS), hostNames())
-                            : CorsFilter.sameOriginOnly(hostNames());
+                            ? new BrowserFilter(
+                                    config.get(HOST_WHITELIST), config.get(CORS), hostNames())
+                            : BrowserFilter.sameOriginOnly(config.get(HOST_WHITELIST), hostNames());
             boolean explicit = explicitChoices().containsKey(extension.name());
             HttpHandler handler = explicit ? extension.openEagerly(host) : extension.open(host);
-            combinedHandler =
-                    new FilteredHttpHandler(handler, hostFilter, cors).orElse(combinedHandler);
+            combinedHandler = filter.protect(handler).orElse(combinedHandler);
         }
         return combinedHandler;
     }

@@ -15,8 +15,7 @@ import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.LogFields;
 import io.quorate.api.common.MemberUrl;
 import io.quorate.api.http.http2.frame.Http2Frames;
-import io.quorate.api.http.server.filter.CorsFilter;
-import io.quorate.api.http.server.filter.HostAllowlistFilter;
+import io.quorate.api.http.server.filter.BrowserFilter;
 import io.quorate.api.http.server.filter.OriginPolicy;
 import io.quorate.engine.service.extension.ServiceHost;
 import io.quorate.engine.service.extension.ServiceHostEnv;
@@ -120,11 +119,14 @@ public final class HelidonServiceHost implements ServiceHost {
                 HttpRouting.builder()
                         .addFilter((chain, request, response) -> trackRequest(chain, response))
                         .addFilter(new ConnectionCloseFilter())
-                        .addFilter(new HostAllowlistFilter(origins.hostAllowlist()))
                         .addFilter(
                                 origins.cors().isEmpty()
-                                        ? CorsFilter.sameOriginOnly(origins.hostNames())
-                                        : new CorsFilter(origins.cors(), origins.hostNames()))
+                                        ? BrowserFilter.sameOriginOnly(
+                                                origins.hostAllowlist(), origins.hostNames())
+                                        : new BrowserFilter(
+                                                origins.hostAllowlist(),
+                                                origins.cors(),
+                                                origins.hostNames()))
                         .any(rest);
         WebServerConfig.Builder builder =
                 WebServer.builder()

@@ -7,8 +7,7 @@ import io.helidon.webserver.http.HttpRouting;
 import io.helidon.webserver.http.HttpService;
 import io.helidon.webserver.http.RoutingRequest;
 import io.helidon.webserver.http.RoutingResponse;
-import io.quorate.api.http.server.filter.CorsFilter;
-import io.quorate.api.http.server.filter.HostAllowlistFilter;
+import io.quorate.api.http.server.filter.BrowserFilter;
 import io.quorate.api.http.server.filter.PlainResponses;
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.engine.node.NodeApi;
@@ -34,8 +33,7 @@ public final class HttpRoutes {
     private final HttpService metricsEndpoint;
     private final HttpService peerEndpoints;
     private final HttpService debugVarsEndpoint;
-    private final HostAllowlistFilter hostAllowlistFilter;
-    private final CorsFilter corsFilter;
+    private final BrowserFilter browserFilter;
 
     /** Creates the routes for a member that accepts any host name. */
     public HttpRoutes(NodeApi node, MetricRegistry metrics, Set<String> corsOrigins) {
@@ -57,8 +55,8 @@ public final class HttpRoutes {
      * @param pipeline authorizes the promotions that other members forward
      * @param metrics the registry served at {@code /metrics}; process metrics are added to it
      * @param corsOrigins the allowed CORS origins, or {@link #NO_ORIGINS}
-     * @param hostAllowlistFilter the names allowed in the Host header on client listeners, without
-     *     ports, or {@link #ANY_HOST}
+     * @param hostAllowlist the names allowed in the Host header on client listeners, without ports,
+     *     or {@link #ANY_HOST}
      * @param commandLine shown without authentication at {@code /debug/vars}, so secrets must be
      *     redacted
      * @param backend the name of the storage backend, which is reported to other members
@@ -68,7 +66,7 @@ public final class HttpRoutes {
             Pipeline pipeline,
             MetricRegistry metrics,
             Set<String> corsOrigins,
-            Set<String> hostAllowlistFilter,
+            Set<String> hostAllowlist,
             List<String> commandLine,
             String backend,
             HealthChecks health) {
@@ -78,8 +76,7 @@ public final class HttpRoutes {
         this.peerEndpoints = new PeerEndpoints(node, pipeline, backend);
         this.metricsEndpoint = new MetricsEndpoint(metrics);
         this.debugVarsEndpoint = new DebugVarsEndpoint(node.maintenance(), commandLine);
-        this.hostAllowlistFilter = new HostAllowlistFilter(hostAllowlistFilter);
-        this.corsFilter = new CorsFilter(corsOrigins, hostAllowlistFilter);
+        this.browserFilter = new BrowserFilter(hostAllowlist, corsOrigins, hostAllowlist);
     }
 
     /**
@@ -87,8 +84,7 @@ public final class HttpRoutes {
      * routes are added.
      */
     public void addClientRoutes(HttpRouting.Builder routing) {
-        routing.addFilter(hostAllowlistFilter)
-                .addFilter(corsFilter)
+        routing.addFilter(browserFilter)
                 .register(versionEndpoint)
                 .register(healthEndpoints)
                 .register(metricsEndpoint)

@@ -5,10 +5,10 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.Status;
+import io.quorate.api.http.HttpRequest;
 
 import java.util.Locale;
 import java.util.Set;
-import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -91,18 +91,14 @@ public final class OriginPolicy implements ServerInterceptor {
         return allowAll || allowedOrigins.contains(canonical(origin));
     }
 
-    /**
-     * Returns whether the request's origin is allowed.
-     *
-     * @param headers returns the value for a lower-case header name, or an empty string
-     */
-    boolean allows(UnaryOperator<String> headers, boolean encrypted) {
-        String origin = headers.apply("origin");
+    /** Returns whether the request's origin is allowed. */
+    boolean allows(HttpRequest request, boolean encrypted) {
+        String origin = request.header("origin");
         if (origin.isEmpty() || isListed(origin)) return true;
-        String host = headers.apply("host");
+        String host = request.header("host");
         if (!encrypted && !isOwnHost(host)) return false;
         // Behind a reverse proxy only the browser knows the server's origin.
-        return headers.apply("sec-fetch-site").equals("same-origin")
+        return request.header("sec-fetch-site").equals("same-origin")
                 || canonical(origin).equals(canonical((encrypted ? "https://" : "http://") + host));
     }
 
@@ -110,19 +106,15 @@ public final class OriginPolicy implements ServerInterceptor {
      * Returns whether a request may be the read of a web page after DNS rebinding. Such a request
      * has no {@code Origin}. A page can change its other headers, or make them empty, but it cannot
      * remove {@code Accept-Language}.
-     *
-     * @param headers returns the value for a lower-case header name, or an empty string
-     * @param hasHeader tests whether a header is present, even if it is empty
      */
-    boolean isRebindingRead(
-            UnaryOperator<String> headers, Predicate<String> hasHeader, boolean encrypted) {
-        if (encrypted || allowAll || !headers.apply("origin").isEmpty()) return false;
+    boolean isRebindingRead(HttpRequest request, boolean encrypted) {
+        if (encrypted || allowAll || !request.header("origin").isEmpty()) return false;
         boolean mayBeBrowser =
-                hasHeader.test("accept-language")
-                        || hasHeader.test("referer")
-                        || hasHeader.test("sec-fetch-site")
-                        || headers.apply("user-agent").startsWith("Mozilla/");
-        return mayBeBrowser && !isOwnHost(headers.apply("host"));
+                request.hasHeader("accept-language")
+                        || request.hasHeader("referer")
+                        || request.hasHeader("sec-fetch-site")
+                        || request.header("user-agent").startsWith("Mozilla/");
+        return mayBeBrowser && !isOwnHost(request.header("host"));
     }
 
     private boolean isOwnHost(String host) {
