@@ -5,6 +5,7 @@ import static java.nio.file.StandardOpenOption.WRITE;
 
 import io.quorate.api.common.DurableFiles;
 import io.quorate.api.common.EtcdRelease;
+import io.quorate.api.common.Sha256;
 
 import java.io.IOException;
 import java.nio.channels.FileChannel;
@@ -148,7 +149,7 @@ final class Packager {
         StringBuilder checksums = new StringBuilder();
         for (Path artifact : FileTrees.list(artifacts)) {
             Path target = outputDirectory.resolve(artifact.getFileName());
-            checksums.append(FileTrees.sha256(artifact) + "  " + artifact.getFileName() + "\n");
+            checksums.append(Sha256.hexOf(artifact) + "  " + artifact.getFileName() + "\n");
             DurableFiles.publish(artifact, target);
             log.accept("wrote " + target);
         }

@@ -2,6 +2,8 @@ package io.quorate.packager;
 
 import static java.util.Objects.requireNonNull;
 
+import io.quorate.api.common.Sha256;
+
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -39,7 +41,7 @@ record SbomComponent(Map<String, Object> fields) {
 
     SbomComponent withHashOf(Path file) throws IOException {
         return withField(
-                "hashes", List.of(Map.of("alg", "SHA-256", "content", FileTrees.sha256(file))));
+                "hashes", List.of(Map.of("alg", "SHA-256", "content", Sha256.hexOf(file))));
     }
 
     SbomComponent withLicense(String expression) {

@@ -2,6 +2,8 @@ package io.quorate.packager;
 
 import static java.util.Objects.requireNonNull;
 
+import io.quorate.api.common.Sha256;
+
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -25,9 +27,7 @@ final class SelfExtractingCommands {
         FileTrees.normalizeModesAndTimestamps(staging.home());
         TarArchive.write(archive, staging.home(), ".");
         String release =
-                staging.releaseName()
-                        + "-"
-                        + FileTrees.sha256(archive).substring(0, DIGEST_CHARACTERS);
+                staging.releaseName() + "-" + Sha256.hexOf(archive).substring(0, DIGEST_CHARACTERS);
 
         Path directory = Files.createDirectory(staging.workDirectory().resolve("binaries"));
         Path server = directory.resolve("etcd");

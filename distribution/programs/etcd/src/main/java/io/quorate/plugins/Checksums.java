@@ -1,14 +1,11 @@
 package io.quorate.plugins;
 
+import io.quorate.api.common.Sha256;
+
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.DigestInputStream;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -24,19 +21,6 @@ final class Checksums {
 
     private Checksums() {}
 
-    /** Returns the SHA-256 digest of a file in hexadecimal. */
-    static String sha256(Path file) throws IOException {
-        try {
-            MessageDigest digest = MessageDigest.getInstance("SHA-256");
-            try (InputStream in = new DigestInputStream(Files.newInputStream(file), digest)) {
-                in.transferTo(java.io.OutputStream.nullOutputStream());
-            }
-            return HexFormat.of().formatHex(digest.digest());
-        } catch (NoSuchAlgorithmException e) {
-            throw new AssertionError("SHA-256 is required on every JVM", e);
-        }
-    }
-
     /**
      * Checks the digest of a file.
      *
@@ -45,7 +29,7 @@ final class Checksums {
      */
     static void requireMatch(Path file, String expected, String source) throws IOException {
         String expectedHex = expected.strip().replaceAll("\\s.*", "").toLowerCase(Locale.ROOT);
-        String actual = sha256(file);
+        String actual = Sha256.hexOf(file);
         if (actual.equals(expectedHex)) return;
         throw new IOException(
                 "checksum mismatch for %s: SHA-256 is %s, expected %s; nothing was installed"
@@ -106,7 +90,7 @@ final class Checksums {
         try (Stream<Path> files = Files.list(directory)) {
             for (Path file : files.toList()) {
                 String name = file.getFileName().toString();
-                if (!name.equals(CHECKSUM_FILE_NAME)) checksums.put(name, sha256(file));
+                if (!name.equals(CHECKSUM_FILE_NAME)) checksums.put(name, Sha256.hexOf(file));
             }
         }
         return checksums;

@@ -1,5 +1,6 @@
 package io.quorate.plugins;
 
+import io.quorate.api.common.Sha256;
 import io.quorate.api.optional.OptionalModules;
 
 import java.io.IOException;
@@ -112,7 +113,7 @@ record PluginSource(
         List<String> expected = List.of(checksum.toLowerCase(Locale.ROOT).split("\\s*,\\s*"));
         try (Stream<Path> jars = Files.list(directory)) {
             for (Path jar : jars.sorted().toList()) {
-                String actual = Checksums.sha256(jar);
+                String actual = Sha256.hexOf(jar);
                 if (expected.contains(actual)) continue;
                 throw new IOException(
                         "%s has SHA-256 %s, which is not listed in --sha256; nothing was installed"

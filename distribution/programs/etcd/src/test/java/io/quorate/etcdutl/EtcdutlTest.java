@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.quorate.api.common.Sha256;
 import io.quorate.cli.terminal.Terminal;
-import io.quorate.engine.formats.bbolt.BoltFile;
 import io.quorate.engine.formats.bbolt.BoltWriter;
 import io.quorate.engine.server.offline.OfflineState;
 import io.quorate.engine.state.schema.Keyspaces;
@@ -73,7 +73,7 @@ class EtcdutlTest {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         writer.writeTo(bytes);
         Files.write(snapshot, bytes.toByteArray());
-        byte[] digest = BoltFile.sha256().digest(bytes.toByteArray());
+        byte[] digest = Sha256.newDigest().digest(bytes.toByteArray());
         Files.write(snapshot, digest, StandardOpenOption.APPEND);
     }
 

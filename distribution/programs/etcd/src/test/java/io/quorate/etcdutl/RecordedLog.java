@@ -2,8 +2,8 @@ package io.quorate.etcdutl;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.quorate.api.common.Sha256;
 import io.quorate.engine.backup.format.LogPoint;
-import io.quorate.engine.formats.bbolt.BoltFile;
 import io.quorate.engine.formats.bbolt.BoltWriter;
 import io.quorate.engine.formats.bbolt.SnapshotExporter;
 import io.quorate.engine.node.codec.CommandCodec;
@@ -115,7 +115,7 @@ final class RecordedLog {
         try (ReadView view = state.storage().view()) {
             BoltWriter.plan(new SnapshotExporter(view)).writeTo(file);
         }
-        file.write(BoltFile.sha256().digest(file.toByteArray()));
+        file.write(Sha256.newDigest().digest(file.toByteArray()));
         var entry =
                 new LogEntry(
                         index, 1, 0, CommandCodec.encode(requestId, command, Caller.ANONYMOUS));

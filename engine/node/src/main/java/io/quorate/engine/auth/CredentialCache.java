@@ -1,9 +1,10 @@
 package io.quorate.engine.auth;
 
+import io.quorate.api.common.Sha256;
+
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.security.SecureRandom;
 import java.util.Base64;
 import java.util.LinkedHashMap;
@@ -74,16 +75,12 @@ public final class CredentialCache {
     }
 
     private String digest(String password, byte[] hash) {
-        try {
-            MessageDigest sha256 = MessageDigest.getInstance("SHA-256");
-            sha256.update(secret);
-            // The length keeps the end of a malformed hash from standing in for a password's start.
-            sha256.update(ByteBuffer.allocate(Integer.BYTES).putInt(hash.length).array());
-            sha256.update(hash);
-            byte[] digest = sha256.digest(password.getBytes(StandardCharsets.UTF_8));
-            return Base64.getEncoder().encodeToString(digest);
-        } catch (NoSuchAlgorithmException e) {
-            throw new AssertionError("SHA-256 is required on every JVM", e);
-        }
+        MessageDigest sha256 = Sha256.newDigest();
+        sha256.update(secret);
+        // The length keeps the end of a malformed hash from standing in for a password's start.
+        sha256.update(ByteBuffer.allocate(Integer.BYTES).putInt(hash.length).array());
+        sha256.update(hash);
+        byte[] digest = sha256.digest(password.getBytes(StandardCharsets.UTF_8));
+        return Base64.getEncoder().encodeToString(digest);
     }
 }

@@ -1,12 +1,13 @@
 package io.quorate.engine.v2store;
 
+import io.quorate.api.common.Sha256;
+
 import org.jspecify.annotations.Nullable;
 
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.zip.CRC32C;
 
 /**
@@ -52,15 +53,11 @@ final class V2RecordCodec {
     }
 
     private static byte[] digestKey(byte[] path) {
-        try {
-            MessageDigest sha256 = MessageDigest.getInstance("SHA-256");
-            return ByteBuffer.allocate(1 + sha256.getDigestLength())
-                    .put(DIGEST_KEY_PREFIX)
-                    .put(sha256.digest(path))
-                    .array();
-        } catch (NoSuchAlgorithmException e) {
-            throw new AssertionError("every Java platform has SHA-256", e);
-        }
+        MessageDigest sha256 = Sha256.newDigest();
+        return ByteBuffer.allocate(1 + sha256.getDigestLength())
+                .put(DIGEST_KEY_PREFIX)
+                .put(sha256.digest(path))
+                .array();
     }
 
     static byte[] encode(String path, V2Node node) {

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.quorate.api.common.IpLiteral;
+import io.quorate.api.common.Sha256;
 import io.quorate.api.tls.pem.Der;
 import io.quorate.api.tls.pem.Pem;
 
@@ -11,7 +12,6 @@ import java.io.IOException;
 import java.math.BigInteger;
 import java.security.GeneralSecurityException;
 import java.security.KeyPair;
-import java.security.MessageDigest;
 import java.security.PrivateKey;
 import java.security.PublicKey;
 import java.security.SecureRandom;
@@ -128,7 +128,7 @@ final class CertificateEncoder {
                                             .formatted(issuerKey.getAlgorithm()));
                 };
         byte[] identifier = HEX.parseHex(algorithm.identifier);
-        byte[] keyHash = MessageDigest.getInstance("SHA-256").digest(key.getEncoded());
+        byte[] keyHash = Sha256.newDigest().digest(key.getEncoded());
         List<byte[]> all = new ArrayList<>(extensions);
         all.add(extension(SUBJECT_KEY_ID, Der.octetString(Arrays.copyOf(keyHash, KEY_ID_BYTES))));
         BigInteger serial = new BigInteger(SERIAL_BITS, new SecureRandom()).setBit(0);

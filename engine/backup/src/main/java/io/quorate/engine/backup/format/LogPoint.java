@@ -2,13 +2,13 @@ package io.quorate.engine.backup.format;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 
+import io.quorate.api.common.Sha256;
 import io.quorate.engine.node.codec.CommandCodec;
 import io.quorate.engine.raft.protocol.EntryType;
 import io.quorate.spi.storage.LogEntry;
 
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.List;
 
 /**
@@ -53,17 +53,13 @@ public record LogPoint(long index, long digest) {
 
     /** Hashes the position of an entry and some bytes. Never returns {@link #UNKNOWN}. */
     public static long hash(LogEntry entry, byte[] bytes) {
-        try {
-            MessageDigest sha256 = MessageDigest.getInstance("SHA-256");
-            sha256.update(
-                    ByteBuffer.allocate(2 * Long.BYTES)
-                            .putLong(entry.index())
-                            .putLong(entry.term())
-                            .array());
-            return ByteBuffer.wrap(sha256.digest(bytes)).getLong() | 1;
-        } catch (NoSuchAlgorithmException e) {
-            throw new AssertionError("every Java platform has SHA-256", e);
-        }
+        MessageDigest sha256 = Sha256.newDigest();
+        sha256.update(
+                ByteBuffer.allocate(2 * Long.BYTES)
+                        .putLong(entry.index())
+                        .putLong(entry.term())
+                        .array());
+        return ByteBuffer.wrap(sha256.digest(bytes)).getLong() | 1;
     }
 
     /** Returns the point after the entries that follow this one. */

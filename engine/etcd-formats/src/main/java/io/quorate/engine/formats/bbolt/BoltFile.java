@@ -6,6 +6,7 @@ import static io.quorate.engine.formats.bbolt.BoltFormat.META_BYTES;
 import static io.quorate.engine.formats.bbolt.BoltFormat.MIN_PAGE_BYTES;
 import static io.quorate.engine.formats.bbolt.BoltFormat.PAGE_HEADER_BYTES;
 
+import io.quorate.api.common.Sha256;
 import io.quorate.spi.storage.StorageException;
 
 import org.jspecify.annotations.Nullable;
@@ -17,7 +18,6 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -115,7 +115,7 @@ public final class BoltFile implements AutoCloseable {
      * Computes the SHA-256 digest of the file, excluding any stored digest. Reads the whole file.
      */
     public byte[] computeDigest() {
-        MessageDigest sha = sha256();
+        MessageDigest sha = Sha256.newDigest();
         ByteBuffer chunk = ByteBuffer.allocate(DIGEST_BUFFER_BYTES);
         for (long offset = 0; offset < contentBytes(); offset += chunk.capacity()) {
             chunk.clear().limit((int) Math.min(chunk.capacity(), contentBytes() - offset));
@@ -123,15 +123,6 @@ public final class BoltFile implements AutoCloseable {
             sha.update(chunk.flip());
         }
         return sha.digest();
-    }
-
-    /** Returns a new SHA-256 {@link MessageDigest}. */
-    public static MessageDigest sha256() {
-        try {
-            return MessageDigest.getInstance("SHA-256");
-        } catch (NoSuchAlgorithmException e) {
-            throw new AssertionError("every Java platform has SHA-256", e);
-        }
     }
 
     /** Returns the bucket names in ascending order. */

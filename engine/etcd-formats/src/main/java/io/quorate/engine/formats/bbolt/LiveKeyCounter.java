@@ -1,5 +1,7 @@
 package io.quorate.engine.formats.bbolt;
 
+import io.quorate.api.common.Sha256;
+
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
 import java.util.Arrays;
@@ -15,7 +17,7 @@ import java.util.Arrays;
 final class LiveKeyCounter {
     private static final int LONGS_PER_SLOT = 2;
 
-    private final MessageDigest sha = BoltFile.sha256();
+    private final MessageDigest sha = Sha256.newDigest();
     private final int maxTableLength;
     private long[] table = new long[1 << 12];
 

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.api.common.Sha256;
 import io.quorate.spi.storage.Cursor;
 import io.quorate.spi.storage.StorageException;
 
@@ -182,7 +183,7 @@ class BoltFileTest {
     void appendedDigestMatchesComputedDigest() throws IOException {
         Path file = writeBoltFile(sampleContent());
         byte[] bytes = Files.readAllBytes(file);
-        byte[] digest = BoltFile.sha256().digest(bytes);
+        byte[] digest = Sha256.newDigest().digest(bytes);
         Files.write(file, digest, StandardOpenOption.APPEND);
         try (BoltFile boltFile = BoltFile.open(file)) {
             boltFile.check();
@@ -369,7 +370,7 @@ class BoltFileTest {
     private static String summarize(Map<byte[], TreeMap<byte[], byte[]>> content) {
         StringBuilder text = new StringBuilder();
         for (var bucket : content.entrySet()) {
-            MessageDigest sha = BoltFile.sha256();
+            MessageDigest sha = Sha256.newDigest();
             for (var entry : bucket.getValue().entrySet()) {
                 sha.update(intBytes(entry.getKey().length));
                 sha.update(entry.getKey());

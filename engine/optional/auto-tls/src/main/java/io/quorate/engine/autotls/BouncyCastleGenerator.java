@@ -1,6 +1,7 @@
 package io.quorate.engine.autotls;
 
 import io.quorate.api.common.IpLiteral;
+import io.quorate.api.common.Sha256;
 import io.quorate.api.optional.CertificateGenerator;
 
 import org.bouncycastle.asn1.ASN1Encoding;
@@ -26,7 +27,6 @@ import java.math.BigInteger;
 import java.security.GeneralSecurityException;
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;
-import java.security.MessageDigest;
 import java.security.SecureRandom;
 import java.security.spec.ECGenParameterSpec;
 import java.time.Instant;
@@ -67,8 +67,7 @@ public final class BouncyCastleGenerator implements CertificateGenerator {
             throws IOException, GeneralSecurityException {
         var name = new X500Name("O=etcd");
         BigInteger serial = new BigInteger(SERIAL_BITS, new SecureRandom()).setBit(0);
-        byte[] keyHash =
-                MessageDigest.getInstance("SHA-256").digest(keyPair.getPublic().getEncoded());
+        byte[] keyHash = Sha256.newDigest().digest(keyPair.getPublic().getEncoded());
         var keyId = new SubjectKeyIdentifier(Arrays.copyOf(keyHash, KEY_ID_BYTES));
         var keyUsage =
                 new KeyUsage(

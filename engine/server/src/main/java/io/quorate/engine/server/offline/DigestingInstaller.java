@@ -1,12 +1,12 @@
 package io.quorate.engine.server.offline;
 
+import io.quorate.api.common.Sha256;
 import io.quorate.engine.state.schema.Keyspaces;
 import io.quorate.spi.storage.Keyspace;
 import io.quorate.spi.storage.SnapshotInstaller;
 
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.List;
 
 /**
@@ -15,16 +15,11 @@ import java.util.List;
  */
 final class DigestingInstaller implements SnapshotInstaller {
     private final SnapshotInstaller delegate;
-    private final MessageDigest digest;
+    private final MessageDigest digest = Sha256.newDigest();
     private final ByteBuffer length = ByteBuffer.allocate(Integer.BYTES);
 
     DigestingInstaller(SnapshotInstaller delegate) {
         this.delegate = delegate;
-        try {
-            this.digest = MessageDigest.getInstance("SHA-256");
-        } catch (NoSuchAlgorithmException e) {
-            throw new AssertionError("every Java platform has SHA-256", e);
-        }
     }
 
     @Override

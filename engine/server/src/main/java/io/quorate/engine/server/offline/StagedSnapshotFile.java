@@ -5,7 +5,7 @@ import static java.util.Objects.requireNonNull;
 import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.DurableFiles;
 import io.quorate.api.common.Platform;
-import io.quorate.engine.formats.bbolt.BoltFile;
+import io.quorate.api.common.Sha256;
 import io.quorate.engine.formats.bbolt.BoltWriter;
 import io.quorate.engine.formats.bbolt.SnapshotExporter;
 import io.quorate.engine.server.storage.LockFile;
@@ -83,7 +83,7 @@ final class StagedSnapshotFile implements AutoCloseable {
         Files.createFile(stagedFile, Platform.ownerOnlyFile());
         try (OutputStream out =
                 new BufferedOutputStream(Files.newOutputStream(stagedFile), BUFFER_BYTES)) {
-            var digesting = new DigestOutputStream(out, BoltFile.sha256());
+            var digesting = new DigestOutputStream(out, Sha256.newDigest());
             writer.writeTo(digesting);
             out.write(digesting.getMessageDigest().digest());
         } catch (IOException e) {

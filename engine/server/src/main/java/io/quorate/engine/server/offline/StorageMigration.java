@@ -1,7 +1,7 @@
 package io.quorate.engine.server.offline;
 
 import io.quorate.api.common.ConfigException;
-import io.quorate.engine.formats.bbolt.BoltFile;
+import io.quorate.api.common.Sha256;
 import io.quorate.engine.server.config.ServerConfig;
 import io.quorate.engine.server.plugin.PluginRegistry.StoragePlugin;
 import io.quorate.engine.server.storage.DataDirectory;
@@ -235,7 +235,7 @@ public final class StorageMigration {
 
     /** Computes a SHA-256 digest over numbers and length-prefixed arrays. */
     private static final class Hasher {
-        private final MessageDigest digest = BoltFile.sha256();
+        private final MessageDigest digest = Sha256.newDigest();
         private final ByteBuffer number = ByteBuffer.allocate(8);
 
         void add(long... numbers) {

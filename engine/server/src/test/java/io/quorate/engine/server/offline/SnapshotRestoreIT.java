@@ -10,6 +10,7 @@ import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.quorate.api.common.ConfigException;
+import io.quorate.api.common.Sha256;
 import io.quorate.api.proto.CompactionRequest;
 import io.quorate.api.proto.DeleteRangeRequest;
 import io.quorate.api.proto.Member;
@@ -240,7 +241,7 @@ class SnapshotRestoreIT {
                             }
                         })
                 .writeTo(content);
-        content.write(BoltFile.sha256().digest(content.toByteArray()));
+        content.write(Sha256.newDigest().digest(content.toByteArray()));
         Path snapshot = Files.write(directory.resolve("snapshot.db"), content.toByteArray());
         String message =
                 assertThrows(

@@ -2,6 +2,7 @@ package io.quorate.engine.state.auth;
 
 import static java.util.Objects.requireNonNull;
 
+import io.quorate.api.common.Sha256;
 import io.quorate.engine.state.command.AuthCommand;
 import io.quorate.engine.state.mvcc.RecordReader;
 import io.quorate.engine.state.schema.Keyspaces;
@@ -11,8 +12,6 @@ import io.quorate.spi.storage.WriteBatch;
 
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -160,11 +159,7 @@ public final class RevokedTokens {
 
     /** A name can have 32 KiB. */
     private static long hash(String user) {
-        try {
-            byte[] digest = MessageDigest.getInstance("SHA-256").digest(AuthRecordCodec.utf8(user));
-            return ByteBuffer.wrap(digest).getLong();
-        } catch (NoSuchAlgorithmException e) {
-            throw new AssertionError("every Java platform has SHA-256", e);
-        }
+        byte[] digest = Sha256.newDigest().digest(AuthRecordCodec.utf8(user));
+        return ByteBuffer.wrap(digest).getLong();
     }
 }

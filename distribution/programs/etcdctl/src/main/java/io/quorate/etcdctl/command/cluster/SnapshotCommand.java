@@ -8,6 +8,7 @@ import io.quorate.api.common.DurableFiles;
 import io.quorate.api.common.GoFormat;
 import io.quorate.api.common.Latin1Strings;
 import io.quorate.api.common.Platform;
+import io.quorate.api.common.Sha256;
 import io.quorate.api.common.SnapshotExtensions;
 import io.quorate.api.proto.MaintenanceGrpc;
 import io.quorate.api.proto.SnapshotRequest;
@@ -29,7 +30,6 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
@@ -71,7 +71,7 @@ public final class SnapshotCommand {
     private final CommandContext context;
     private final Path file;
     private final Path partFile;
-    private final MessageDigest digest;
+    private final MessageDigest digest = Sha256.newDigest();
     private ByteString unhashedTail = ByteString.EMPTY;
     private long downloadedBytes;
     private String serverVersion = "";
@@ -81,11 +81,6 @@ public final class SnapshotCommand {
         this.context = context;
         this.file = Path.of(Latin1Strings.decodeUtf8(name));
         this.partFile = Path.of(Latin1Strings.decodeUtf8(name) + ".part");
-        try {
-            this.digest = MessageDigest.getInstance("SHA-256");
-        } catch (NoSuchAlgorithmException e) {
-            throw new AssertionError("every Java platform supports SHA-256", e);
-        }
     }
 
     public static Command command() {

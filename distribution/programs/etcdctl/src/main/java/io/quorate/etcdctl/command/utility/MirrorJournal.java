@@ -7,6 +7,7 @@ import static java.nio.file.StandardOpenOption.WRITE;
 import com.google.protobuf.ByteString;
 
 import io.quorate.api.common.Platform;
+import io.quorate.api.common.Sha256;
 
 import org.jspecify.annotations.Nullable;
 
@@ -21,7 +22,6 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.function.Consumer;
@@ -51,7 +51,7 @@ final class MirrorJournal implements AutoCloseable {
     /** The file is rewritten when it exceeds twice its last rewritten size plus this. */
     private static final long SLACK_BYTES = 1 << 20;
 
-    private final MessageDigest sha256;
+    private final MessageDigest sha256 = Sha256.newDigest();
     private final Consumer<IOException> onFailure;
     private @Nullable FileChannel file;
     private long rewriteAtBytes;
@@ -66,11 +66,6 @@ final class MirrorJournal implements AutoCloseable {
      */
     MirrorJournal(Consumer<IOException> onFailure) {
         this.onFailure = onFailure;
-        try {
-            this.sha256 = MessageDigest.getInstance("SHA-256");
-        } catch (NoSuchAlgorithmException e) {
-            throw new AssertionError(e);
-        }
     }
 
     /** Returns a hash that is not 0. */

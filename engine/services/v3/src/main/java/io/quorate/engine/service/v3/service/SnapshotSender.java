@@ -10,10 +10,10 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.quorate.api.common.LogFields;
 import io.quorate.api.common.MemberScope;
 import io.quorate.api.common.PlatformThreadPool;
+import io.quorate.api.common.Sha256;
 import io.quorate.api.common.SnapshotExtensions;
 import io.quorate.api.metrics.Histogram;
 import io.quorate.api.proto.SnapshotResponse;
-import io.quorate.engine.formats.bbolt.BoltFile;
 import io.quorate.engine.formats.bbolt.BoltWriter;
 import io.quorate.engine.formats.bbolt.SnapshotExporter;
 import io.quorate.engine.node.Kv;
@@ -90,7 +90,7 @@ final class SnapshotSender extends OutputStream {
     private final ServerCallStreamObserver<SnapshotResponse> observer;
     private final Histogram durationHistogram;
     private final Limits limits;
-    private final MessageDigest sha256 = BoltFile.sha256();
+    private final MessageDigest sha256 = Sha256.newDigest();
     private final Thread thread = MemberScope.virtualThread().name("snapshot").unstarted(this::run);
 
     /** The platform thread while it sends; null otherwise. */
