@@ -348,9 +348,7 @@ public final class SetupCommands {
     private String askForToken() throws IOException {
         Console console = System.console();
         if (console == null) {
-            return Latin1Strings.decodeUtf8(terminal.readLine().orElse(""))
-                    .replace("\uFEFF", "")
-                    .strip();
+            return Latin1Strings.decodeUtf8(terminal.readTextLine().orElse("")).strip();
         }
         char[] typed = console.readPassword("Token: ");
         return typed == null ? "" : new String(typed).strip();

@@ -19,6 +19,9 @@ import java.util.Optional;
  * output. Thread-safe.
  */
 public final class Terminal {
+    /** Matches the byte order mark of UTF-8 in a line that was read as Latin-1. */
+    private static final String BYTE_ORDER_MARK = "^\u00ef\u00bb\u00bf";
+
     private static final int MAX_BUFFERED_BYTES = 1 << 16;
 
     private final InputStream in;
@@ -118,5 +121,12 @@ public final class Terminal {
             line.write(c);
         }
         return Optional.empty();
+    }
+
+    /**
+     * Like {@link #readLine}, without the byte order mark that an editor or a shell may put first.
+     */
+    public Optional<String> readTextLine() throws IOException {
+        return readLine().map(line -> line.replaceFirst(BYTE_ORDER_MARK, ""));
     }
 }

@@ -53,9 +53,6 @@ public final class TxnCommand {
             Refer to https://github.com/etcd-io/etcd/blob/main/etcdctl/README.md#txn-options.\
             """;
 
-    /** Matches the byte order mark of UTF-8 in a line that was read as Latin-1. */
-    private static final String BYTE_ORDER_MARK = "^\u00ef\u00bb\u00bf";
-
     private static final int MAX_TRAILING_BYTES = 1 << 20;
 
     private final Terminal terminal;
@@ -143,9 +140,8 @@ public final class TxnCommand {
 
     private String readLine() {
         try {
-            return terminal.readLine()
+            return terminal.readTextLine()
                     .orElseThrow(() -> new ExitException(ExitException.INVALID_INPUT, "EOF"))
-                    .replaceFirst(BYTE_ORDER_MARK, "")
                     .strip();
         } catch (IOException e) {
             throw new ExitException(ExitException.INVALID_INPUT, String.valueOf(e.getMessage()));
