@@ -8,6 +8,7 @@ import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.ServiceDescriptor;
 import io.grpc.Status;
+import io.quorate.api.http.RawMarshaller;
 import io.quorate.api.proto.AuthGrpc;
 import io.quorate.api.proto.ClusterGrpc;
 import io.quorate.api.proto.KVGrpc;
@@ -18,7 +19,6 @@ import io.quorate.api.proto.election.ElectionGrpc;
 import io.quorate.api.proto.health.HealthGrpc;
 import io.quorate.api.proto.lock.LockGrpc;
 import io.quorate.proxy.namespace.Namespace;
-import io.quorate.proxy.upstream.RawMarshaller;
 import io.quorate.proxy.upstream.UnaryCall;
 import io.quorate.proxy.upstream.Upstream;
 

@@ -6,9 +6,9 @@ import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.Status;
+import io.quorate.api.http.RawMarshaller;
 import io.quorate.proxy.upstream.CallerMetadata;
 import io.quorate.proxy.upstream.MessageTranslation;
-import io.quorate.proxy.upstream.RawMarshaller;
 import io.quorate.proxy.upstream.ResponseMemory;
 import io.quorate.proxy.upstream.Upstream;
 
@@ -38,80 +38,64 @@ final class StreamForwarder implements ServerCallHandler<byte[], byte[]> {
                         method,
                         upstream.responseMemory().streamOptions(translation.responseCopies(), 0));
         upstreamCall.start(
-                new ResponseListener(downstreamCall, upstreamCall, translation.response()),
+                responseListener(downstreamCall, upstreamCall, translation.response()),
                 CallerMetadata.of(headers).toMetadata());
         upstreamCall.request(1);
         downstreamCall.request(1);
-        return new RequestListener(downstreamCall, upstreamCall, translation.request());
+        return requestListener(downstreamCall, upstreamCall, translation.request());
     }
 
     /** Forwards requests to the member. Sending blocks while the member does not read. */
-    private static final class RequestListener extends ServerCall.Listener<byte[]> {
-        private final ServerCall<byte[], byte[]> downstreamCall;
-        private final ClientCall<byte[], byte[]> upstreamCall;
-        private final UnaryOperator<byte[]> translation;
+    private static ServerCall.Listener<byte[]> requestListener(
+            ServerCall<byte[], byte[]> downstreamCall,
+            ClientCall<byte[], byte[]> upstreamCall,
+            UnaryOperator<byte[]> translation) {
+        return new ServerCall.Listener<>() {
+            @Override
+            public void onMessage(byte[] message) {
+                upstreamCall.sendMessage(translation.apply(message));
+                downstreamCall.request(1);
+            }
 
-        RequestListener(
-                ServerCall<byte[], byte[]> downstreamCall,
-                ClientCall<byte[], byte[]> upstreamCall,
-                UnaryOperator<byte[]> translation) {
-            this.downstreamCall = downstreamCall;
-            this.upstreamCall = upstreamCall;
-            this.translation = translation;
-        }
+            @Override
+            public void onHalfClose() {
+                upstreamCall.halfClose();
+            }
 
-        @Override
-        public void onMessage(byte[] message) {
-            upstreamCall.sendMessage(translation.apply(message));
-            downstreamCall.request(1);
-        }
+            @Override
+            public void onCancel() {
+                upstreamCall.cancel("the client canceled the call", null);
+            }
 
-        @Override
-        public void onHalfClose() {
-            upstreamCall.halfClose();
-        }
-
-        @Override
-        public void onCancel() {
-            upstreamCall.cancel("the client canceled the call", null);
-        }
-
-        /** The member's call is still open if the proxy has rejected a request. */
-        @Override
-        public void onComplete() {
-            upstreamCall.cancel("the proxy closed the call", null);
-        }
+            /** The member's call is still open if the proxy has rejected a request. */
+            @Override
+            public void onComplete() {
+                upstreamCall.cancel("the proxy closed the call", null);
+            }
+        };
     }
 
     /** Forwards responses to the client. Sending blocks while the client does not read. */
-    private static final class ResponseListener extends ClientCall.Listener<byte[]> {
-        private final ServerCall<byte[], byte[]> downstreamCall;
-        private final ClientCall<byte[], byte[]> upstreamCall;
-        private final UnaryOperator<byte[]> translation;
+    private static ClientCall.Listener<byte[]> responseListener(
+            ServerCall<byte[], byte[]> downstreamCall,
+            ClientCall<byte[], byte[]> upstreamCall,
+            UnaryOperator<byte[]> translation) {
+        return new ClientCall.Listener<>() {
+            @Override
+            public void onHeaders(Metadata headers) {
+                downstreamCall.sendHeaders(new Metadata());
+            }
 
-        ResponseListener(
-                ServerCall<byte[], byte[]> downstreamCall,
-                ClientCall<byte[], byte[]> upstreamCall,
-                UnaryOperator<byte[]> translation) {
-            this.downstreamCall = downstreamCall;
-            this.upstreamCall = upstreamCall;
-            this.translation = translation;
-        }
+            @Override
+            public void onMessage(byte[] message) {
+                downstreamCall.sendMessage(translation.apply(message));
+                upstreamCall.request(1);
+            }
 
-        @Override
-        public void onHeaders(Metadata headers) {
-            downstreamCall.sendHeaders(new Metadata());
-        }
-
-        @Override
-        public void onMessage(byte[] message) {
-            downstreamCall.sendMessage(translation.apply(message));
-            upstreamCall.request(1);
-        }
-
-        @Override
-        public void onClose(Status status, Metadata trailers) {
-            downstreamCall.close(ResponseMemory.explain(status), trailers);
-        }
+            @Override
+            public void onClose(Status status, Metadata trailers) {
+                downstreamCall.close(ResponseMemory.explain(status), trailers);
+            }
+        };
     }
 }

@@ -19,13 +19,13 @@ import io.quorate.api.client.internal.Clients;
 import io.quorate.api.client.rpc.RpcClient;
 import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.api.common.memory.MemoryPool;
+import io.quorate.api.http.RawMarshaller;
 import io.quorate.api.proto.KVGrpc;
 import io.quorate.api.proto.TxnRequest;
 import io.quorate.api.proto.WatchGrpc;
 import io.quorate.api.proto.WatchRequest;
 import io.quorate.api.proto.WatchResponse;
 import io.quorate.proxy.upstream.CallerMetadata;
-import io.quorate.proxy.upstream.RawMarshaller;
 import io.quorate.testing.Wait;
 
 import org.junit.jupiter.api.AfterAll;

@@ -16,14 +16,12 @@ import io.quorate.api.client.Client;
 import io.quorate.api.client.connection.ClientConfig;
 import io.quorate.api.client.connection.ConnectionException;
 import io.quorate.api.common.MemberScope;
+import io.quorate.api.http.RawMarshaller;
 
 import org.jspecify.annotations.Nullable;
 
-import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.ExecutionException;
@@ -52,7 +50,7 @@ final class CollectorClient implements GrpcSender {
     private static final int MAX_REQUEST_BYTES = 4 << 20;
 
     private static final MethodDescriptor<byte[], byte[]> EXPORT =
-            MethodDescriptor.newBuilder(new BytesMarshaller(), new BytesMarshaller())
+            MethodDescriptor.newBuilder(RawMarshaller.INSTANCE, RawMarshaller.INSTANCE)
                     .setType(MethodDescriptor.MethodType.UNARY)
                     .setFullMethodName("opentelemetry.proto.collector.trace.v1.TraceService/Export")
                     .build();
@@ -198,22 +196,6 @@ final class CollectorClient implements GrpcSender {
         @Override
         public byte[] getResponseMessage() {
             return new byte[0];
-        }
-    }
-
-    private static final class BytesMarshaller implements MethodDescriptor.Marshaller<byte[]> {
-        @Override
-        public InputStream stream(byte[] message) {
-            return new ByteArrayInputStream(message);
-        }
-
-        @Override
-        public byte[] parse(InputStream in) {
-            try {
-                return in.readAllBytes();
-            } catch (IOException e) {
-                throw new UncheckedIOException(e);
-            }
         }
     }
 }

@@ -12,6 +12,7 @@ import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import io.quorate.api.common.MemberScope;
 import io.quorate.api.common.MemberUrl;
+import io.quorate.api.http.RawMarshaller;
 import io.quorate.api.http.grpc.client.GrpcClientConnection;
 import io.quorate.api.http.grpc.client.GrpcClientSettings;
 import io.quorate.api.http.grpc.server.GrpcServer;
@@ -63,7 +64,7 @@ final class HttpPipeFactory implements PipeFactory {
             Attributes.Key.create("accepted");
 
     private static final MethodDescriptor<byte[], byte[]> CONNECT_METHOD =
-            MethodDescriptor.newBuilder(ChunkMarshaller.INSTANCE, ChunkMarshaller.INSTANCE)
+            MethodDescriptor.newBuilder(RawMarshaller.INSTANCE, RawMarshaller.INSTANCE)
                     .setType(MethodType.BIDI_STREAMING)
                     .setFullMethodName(PATH)
                     .build();

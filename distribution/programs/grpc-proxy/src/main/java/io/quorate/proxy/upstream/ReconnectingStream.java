@@ -12,6 +12,7 @@ import io.grpc.StatusRuntimeException;
 import io.quorate.api.common.ExponentialBackoff;
 import io.quorate.api.common.LogFields;
 import io.quorate.api.http.MessageTooLargeException;
+import io.quorate.api.http.RawMarshaller;
 import io.quorate.api.http.grpc.server.CoalescingTask;
 
 import org.jspecify.annotations.Nullable;

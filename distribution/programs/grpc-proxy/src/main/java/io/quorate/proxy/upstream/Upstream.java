@@ -15,6 +15,7 @@ import io.quorate.api.client.rpc.RetryPolicy;
 import io.quorate.api.client.rpc.RpcClient;
 import io.quorate.api.common.LogFields;
 import io.quorate.api.common.memory.MemoryPool;
+import io.quorate.api.http.RawMarshaller;
 import io.quorate.api.http.memory.ServerMemory;
 import io.quorate.api.proto.AuthGrpc;
 import io.quorate.api.proto.ClusterGrpc;

@@ -15,6 +15,7 @@ import io.grpc.ServerServiceDefinition;
 import io.grpc.protobuf.services.ProtoReflectionServiceV1;
 import io.helidon.config.Config;
 import io.helidon.webserver.grpc.GrpcRouting;
+import io.quorate.api.http.RawMarshaller;
 import io.quorate.api.http.server.filter.OriginPolicy;
 import io.quorate.engine.service.host.call.MemberAccess;
 import io.quorate.engine.service.host.call.PluginRunner;
@@ -97,8 +98,7 @@ public final class GrpcServices {
     private static <ReqT, RespT> ServerMethodDefinition<byte[], byte[]> serializedMethod(
             MethodDescriptor<ReqT, RespT> method, Service service, MemberAccess member) {
         return ServerMethodDefinition.create(
-                method.toBuilder(SerializedMessage.MARSHALLER, SerializedMessage.MARSHALLER)
-                        .build(),
+                RawMarshaller.forMethod(method),
                 (transport, headers) -> {
                     GrpcStream stream = GrpcStream.current();
                     var call =

@@ -11,6 +11,7 @@ import io.grpc.ServerCallHandler;
 import io.grpc.Status;
 import io.quorate.api.common.PluginFailureException;
 import io.quorate.api.http.GrpcTimeout;
+import io.quorate.api.http.RawMarshaller;
 import io.quorate.api.http.grpc.server.HandlerCall;
 import io.quorate.engine.service.extension.MessageSizes;
 import io.quorate.engine.service.host.call.CallScope;
@@ -221,7 +222,10 @@ final class PluginCall<ReqT, RespT> extends HandlerCall<ReqT, RespT>
             admission = Statuses.OVERLOADED;
         }
         if (admission.isOk()) {
-            invoke(() -> listener().onMessage(method.parseRequest(new SerializedMessage(message))));
+            invoke(() ->
+                    listener()
+                            .onMessage(
+                                    method.parseRequest(RawMarshaller.INSTANCE.stream(message))));
         } else {
             fail(admission);
         }

@@ -1,4 +1,4 @@
-package io.quorate.proxy.upstream;
+package io.quorate.api.http;
 
 import io.grpc.KnownLength;
 import io.grpc.MethodDescriptor;
@@ -8,7 +8,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 
-/** Passes gRPC messages as serialized bytes, so that forwarding does not parse them. */
+/** Passes gRPC messages as serialized bytes, without parsing them. */
 public enum RawMarshaller implements MethodDescriptor.Marshaller<byte[]> {
     INSTANCE;
 
@@ -25,7 +25,10 @@ public enum RawMarshaller implements MethodDescriptor.Marshaller<byte[]> {
     @Override
     public byte[] parse(InputStream stream) {
         try {
-            return stream.readAllBytes();
+            // With a known length, the message needs no temporary buffers.
+            return stream instanceof KnownLength
+                    ? stream.readNBytes(stream.available())
+                    : stream.readAllBytes();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
