@@ -11,8 +11,8 @@ import io.helidon.webserver.Router;
 
 import java.util.concurrent.ExecutorService;
 
-/** The context of a connection that was accepted outside Helidon. */
-public final class StreamConnectionContext implements ConnectionContext {
+/** The context of a connection that was accepted outside Helidon, or whose I/O is intercepted. */
+public class StreamConnectionContext implements ConnectionContext {
     private final HelidonSocket socket;
     private final ListenerContext listenerContext;
     private final Router router;
@@ -21,11 +21,25 @@ public final class StreamConnectionContext implements ConnectionContext {
 
     public StreamConnectionContext(
             HelidonSocket socket, ListenerContext listenerContext, Router router) {
+        this(
+                socket,
+                listenerContext,
+                router,
+                SocketReaders.of(socket),
+                SocketWriter.create(socket));
+    }
+
+    protected StreamConnectionContext(
+            HelidonSocket socket,
+            ListenerContext listenerContext,
+            Router router,
+            DataReader reader,
+            DataWriter writer) {
         this.socket = socket;
         this.listenerContext = listenerContext;
         this.router = router;
-        this.reader = SocketReaders.of(socket);
-        this.writer = SocketWriter.create(socket);
+        this.reader = reader;
+        this.writer = writer;
     }
 
     @Override

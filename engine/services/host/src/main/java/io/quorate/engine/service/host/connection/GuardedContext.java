@@ -4,7 +4,7 @@ import io.helidon.common.buffers.BufferData;
 import io.helidon.common.buffers.DataReader;
 import io.helidon.common.buffers.DataWriter;
 import io.helidon.webserver.ConnectionContext;
-import io.quorate.api.http.server.helidon.ForwardingConnectionContext;
+import io.quorate.api.http.server.helidon.StreamConnectionContext;
 
 import org.jspecify.annotations.Nullable;
 
@@ -14,10 +14,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.TimeUnit;
 
 /** The reader, writer and executor that a {@link GuardedConnection} gives to Helidon. */
-final class GuardedContext extends ForwardingConnectionContext {
-    private final GuardedConnection connection;
-    private final DataReader reader;
-    private final DataWriter writer;
+final class GuardedContext extends StreamConnectionContext {
     private final @Nullable Http2Input frames;
 
     /**
@@ -30,22 +27,14 @@ final class GuardedContext extends ForwardingConnectionContext {
             GuardedConnection connection,
             DataReader reader,
             @Nullable Http2Input frames) {
-        super(delegate);
-        this.connection = connection;
-        this.reader = reader;
+        super(
+                delegate.serverSocket(),
+                delegate.listenerContext(),
+                delegate.router(),
+                reader,
+                new TimedWriter(delegate.dataWriter(), connection, frames));
         this.frames = frames;
-        this.writer = new TimedWriter(delegate.dataWriter());
-        if (frames != null) frames.writeTo(writer::writeNow);
-    }
-
-    @Override
-    public DataReader dataReader() {
-        return reader;
-    }
-
-    @Override
-    public DataWriter dataWriter() {
-        return writer;
+        if (frames != null) frames.writeTo(dataWriter()::writeNow);
     }
 
     @Override
@@ -54,12 +43,17 @@ final class GuardedContext extends ForwardingConnectionContext {
     }
 
     /** Writes one buffer at a time, within the stall timeout. */
-    private final class TimedWriter implements DataWriter {
+    private static final class TimedWriter implements DataWriter {
         private final DataWriter delegate;
+        private final GuardedConnection connection;
+        private final @Nullable Http2Input frames;
         private final ResponseHeaderRewriter headers = new ResponseHeaderRewriter();
 
-        TimedWriter(DataWriter delegate) {
+        TimedWriter(
+                DataWriter delegate, GuardedConnection connection, @Nullable Http2Input frames) {
             this.delegate = delegate;
+            this.connection = connection;
+            this.frames = frames;
         }
 
         @Override
