@@ -26,7 +26,7 @@ final class StockHelidonServer implements GrpcConformanceContract.Server {
         config.addProtocol(
                 Http2Config.builder()
                         .maxConcurrentStreams(settings.maxConcurrentStreams())
-                        .maxHeaderListSize(settings.maxHeaderListBytes())
+                        .maxHeaderListSize(GrpcServerSettings.MAX_HEADER_LIST_BYTES)
                         .maxRapidResets(-1)
                         .flowControlTimeout(UNLIMITED_TIMEOUT)
                         .build());

@@ -158,20 +158,26 @@ public final class GrpcServerConnection {
                         this::abort,
                         this::startDeferredTasks);
         this.frameReader = new Http2FrameReader(Http2Frames.preface(), this::onFrame);
-        this.hpackDecoder = new HpackDecoder(HEADER_TABLE_BYTES, settings.maxHeaderListBytes());
+        this.hpackDecoder =
+                new HpackDecoder(HEADER_TABLE_BYTES, GrpcServerSettings.MAX_HEADER_LIST_BYTES);
         this.headerAssembler =
                 new HeaderBlockAssembler(
-                        settings.maxHeaderListBytes() + Http2Frames.DEFAULT_MAX_FRAME_BYTES,
+                        GrpcServerSettings.MAX_HEADER_LIST_BYTES
+                                + Http2Frames.DEFAULT_MAX_FRAME_BYTES,
                         this::onHeaderBlock);
-        this.receiveWindow = new ConnectionReceiveWindow(writer, settings.connectionWindowBytes());
+        this.receiveWindow =
+                new ConnectionReceiveWindow(writer, GrpcServerSettings.CONNECTION_WINDOW_BYTES);
         Deadline.Ticker ticker = server.ticker();
-        long floodIntervalNanos = settings.floodInterval().toNanos();
+        long floodIntervalNanos = GrpcServerSettings.FLOOD_INTERVAL.toNanos();
         this.keepAliveEnforcer = new KeepAliveEnforcer(settings, ticker);
         this.resetGuard =
-                new FloodGuard("resets", settings.maxResets(), floodIntervalNanos, ticker);
+                new FloodGuard("resets", GrpcServerSettings.MAX_RESETS, floodIntervalNanos, ticker);
         this.controlFrameGuard =
                 new FloodGuard(
-                        "control frames", settings.maxControlFrames(), floodIntervalNanos, ticker);
+                        "control frames",
+                        GrpcServerSettings.MAX_CONTROL_FRAMES,
+                        floodIntervalNanos,
+                        ticker);
         this.streamOpener = new StreamOpener(this, httpHandler, resetGuard);
         this.partialInputCharge = new BufferCharge(memory);
         this.headerTableCharge = new BufferCharge(memory);
@@ -197,7 +203,7 @@ public final class GrpcServerConnection {
         idsAndValues.add(Http2Frames.SETTING_INITIAL_WINDOW_SIZE);
         idsAndValues.add(settings.streamWindowBytes());
         idsAndValues.add(Http2Frames.SETTING_MAX_HEADER_LIST_SIZE);
-        idsAndValues.add(settings.maxHeaderListBytes());
+        idsAndValues.add(GrpcServerSettings.MAX_HEADER_LIST_BYTES);
         return Http2Frames.settings(idsAndValues.stream().mapToInt(Integer::intValue).toArray());
     }
 

@@ -11,14 +11,10 @@ import java.util.Objects;
  *
  * @param maxMessageBytes the maximum size of a request message, both before and after
  *     decompression; 1 to 2^31-1
- * @param maxHeaderListBytes the maximum size of a request header list (names and values, plus 32
- *     bytes per field); larger requests get status 431
  * @param maxConcurrentStreams the maximum number of concurrent calls, 1 to 2^32-1; the value 2^32-1
  *     advertises no limit
  * @param streamWindowBytes the flow-control window of each stream, which bounds the unread data of
  *     a call; 64 KiB to 2^31-1
- * @param connectionWindowBytes the flow-control window of the connection; 64 KiB to 2^31-1. It is
- *     replenished as data arrives, so a call that does not read never blocks other calls
  * @param inboundBufferBytes the maximum number of request bytes buffered for all calls of a
  *     connection; the call that exceeds it fails with RESOURCE_EXHAUSTED
  * @param streamQueueBytes the number of response bytes queued in one call above which {@code
@@ -28,37 +24,45 @@ import java.util.Objects;
  * @param keepAliveInterval the idle time after which the server sends a PING; zero disables pings
  * @param keepAliveTimeout how long to wait for any data after that PING before closing the
  *     connection
- * @param permitKeepAliveTime the minimum interval between client PINGs; zero for no limit
- * @param permitKeepAliveWithoutCalls whether that interval also applies without active calls;
- *     otherwise one PING per two hours is permitted
- * @param maxResets the maximum number of calls per {@code floodInterval} that a client may reset
- *     before they have a response. Later resets are not limited
- * @param maxControlFrames the maximum number of frames without application data per {@code
- *     floodInterval}: SETTINGS, PRIORITY, empty DATA, frames on closed streams, and a PING that
- *     follows no response frame
- * @param floodInterval the interval to which the two flood limits apply
+ * @param permitKeepAliveTime the minimum interval between client PINGs while a call is active; zero
+ *     for no limit
  * @param memory limits the memory of all connections together
  */
 public record GrpcServerSettings(
         int maxMessageBytes,
-        int maxHeaderListBytes,
         long maxConcurrentStreams,
         int streamWindowBytes,
-        int connectionWindowBytes,
         long inboundBufferBytes,
         int streamQueueBytes,
         long outboundBufferBytes,
         Duration keepAliveInterval,
         Duration keepAliveTimeout,
         Duration permitKeepAliveTime,
-        boolean permitKeepAliveWithoutCalls,
-        int maxResets,
-        int maxControlFrames,
-        Duration floodInterval,
         ServerMemory memory) {
 
     /** The value of {@link #maxConcurrentStreams} that means no limit. */
     public static final long UNLIMITED_STREAMS = 0xffff_ffffL;
+
+    /**
+     * The maximum size of a request header list: names and values, plus 32 bytes per field. Larger
+     * requests get status 431.
+     */
+    public static final int MAX_HEADER_LIST_BYTES = 64 << 10;
+
+    /** Replenished as data arrives, so a call that does not read never blocks other calls. */
+    static final int CONNECTION_WINDOW_BYTES = 16 << 20;
+
+    /** The interval to which the two following limits apply. */
+    static final Duration FLOOD_INTERVAL = Duration.ofSeconds(10);
+
+    /** The calls that a client may reset before they have a response. Later resets are free. */
+    static final int MAX_RESETS = 2_000;
+
+    /**
+     * The limit for frames without application data: SETTINGS, PRIORITY, empty DATA, frames on
+     * closed streams, and a PING that follows no response frame.
+     */
+    static final int MAX_CONTROL_FRAMES = 10_000;
 
     private static final int MIB = 1 << 20;
 
@@ -70,39 +74,26 @@ public record GrpcServerSettings(
     public static final GrpcServerSettings DEFAULTS =
             new GrpcServerSettings(
                     2 * MIB,
-                    64 << 10,
                     UNLIMITED_STREAMS,
                     MIB / 4,
-                    16 * MIB,
                     64L * MIB,
                     MIB / 4,
                     64L * MIB,
                     Duration.ofHours(2),
                     Duration.ofSeconds(20),
                     Duration.ofSeconds(5),
-                    false,
-                    2_000,
-                    10_000,
-                    Duration.ofSeconds(10),
                     ServerMemory.DEFAULT);
 
     public GrpcServerSettings {
         Objects.requireNonNull(keepAliveInterval, "keepAliveInterval");
         Objects.requireNonNull(keepAliveTimeout, "keepAliveTimeout");
         Objects.requireNonNull(permitKeepAliveTime, "permitKeepAliveTime");
-        Objects.requireNonNull(floodInterval, "floodInterval");
         requireAtLeast("maxMessageBytes", maxMessageBytes, 1);
-        requireAtLeast("maxHeaderListBytes", maxHeaderListBytes, 1024);
         requireAtLeast("maxConcurrentStreams", maxConcurrentStreams, 1);
         requireAtLeast("streamWindowBytes", streamWindowBytes, Http2Frames.DEFAULT_WINDOW_BYTES);
-        requireAtLeast(
-                "connectionWindowBytes", connectionWindowBytes, Http2Frames.DEFAULT_WINDOW_BYTES);
         requireAtLeast("inboundBufferBytes", inboundBufferBytes, maxMessageBytes);
         requireAtLeast("streamQueueBytes", streamQueueBytes, 1);
         requireAtLeast("outboundBufferBytes", outboundBufferBytes, 1);
-        requireAtLeast("maxResets", maxResets, 1);
-        requireAtLeast("maxControlFrames", maxControlFrames, 1);
-        requireAtLeast("floodInterval (nanoseconds)", floodInterval.toNanos(), 1);
         if (maxConcurrentStreams > UNLIMITED_STREAMS) {
             throw new IllegalArgumentException("maxConcurrentStreams must be at most 2^32-1");
         }
@@ -118,60 +109,42 @@ public record GrpcServerSettings(
     public GrpcServerSettings withMaxMessageBytes(int bytes) {
         return new GrpcServerSettings(
                 bytes,
-                maxHeaderListBytes,
                 maxConcurrentStreams,
                 streamWindowBytes,
-                connectionWindowBytes,
                 Math.max(inboundBufferBytes, bytes),
                 streamQueueBytes,
                 outboundBufferBytes,
                 keepAliveInterval,
                 keepAliveTimeout,
                 permitKeepAliveTime,
-                permitKeepAliveWithoutCalls,
-                maxResets,
-                maxControlFrames,
-                floodInterval,
                 memory);
     }
 
     public GrpcServerSettings withMaxConcurrentStreams(long streams) {
         return new GrpcServerSettings(
                 maxMessageBytes,
-                maxHeaderListBytes,
                 streams,
                 streamWindowBytes,
-                connectionWindowBytes,
                 inboundBufferBytes,
                 streamQueueBytes,
                 outboundBufferBytes,
                 keepAliveInterval,
                 keepAliveTimeout,
                 permitKeepAliveTime,
-                permitKeepAliveWithoutCalls,
-                maxResets,
-                maxControlFrames,
-                floodInterval,
                 memory);
     }
 
     public GrpcServerSettings withMemory(ServerMemory serverMemory) {
         return new GrpcServerSettings(
                 maxMessageBytes,
-                maxHeaderListBytes,
                 maxConcurrentStreams,
                 streamWindowBytes,
-                connectionWindowBytes,
                 inboundBufferBytes,
                 streamQueueBytes,
                 outboundBufferBytes,
                 keepAliveInterval,
                 keepAliveTimeout,
                 permitKeepAliveTime,
-                permitKeepAliveWithoutCalls,
-                maxResets,
-                maxControlFrames,
-                floodInterval,
                 serverMemory);
     }
 
@@ -180,20 +153,14 @@ public record GrpcServerSettings(
             Duration minClientPingInterval, Duration interval, Duration timeout) {
         return new GrpcServerSettings(
                 maxMessageBytes,
-                maxHeaderListBytes,
                 maxConcurrentStreams,
                 streamWindowBytes,
-                connectionWindowBytes,
                 inboundBufferBytes,
                 streamQueueBytes,
                 outboundBufferBytes,
                 interval,
                 timeout,
                 minClientPingInterval,
-                permitKeepAliveWithoutCalls,
-                maxResets,
-                maxControlFrames,
-                floodInterval,
                 memory);
     }
 
@@ -201,20 +168,14 @@ public record GrpcServerSettings(
             int streamWindow, long inboundBuffer, int streamQueue, long outboundBuffer) {
         return new GrpcServerSettings(
                 maxMessageBytes,
-                maxHeaderListBytes,
                 maxConcurrentStreams,
                 streamWindow,
-                connectionWindowBytes,
                 inboundBuffer,
                 streamQueue,
                 outboundBuffer,
                 keepAliveInterval,
                 keepAliveTimeout,
                 permitKeepAliveTime,
-                permitKeepAliveWithoutCalls,
-                maxResets,
-                maxControlFrames,
-                floodInterval,
                 memory);
     }
 }

@@ -9,8 +9,8 @@ import java.util.concurrent.TimeUnit;
 /**
  * Enforces gRPC's server-side keepalive policy (gRFC A8). A PING that arrives too early is a
  * strike, and the third strike closes the connection with {@code too_many_pings}. Without active
- * calls, one PING per two hours is allowed unless the settings permit more. Sending HEADERS or DATA
- * resets the strikes, because pings on a busy connection are harmless.
+ * calls, one PING per two hours is allowed. Sending HEADERS or DATA resets the strikes, because
+ * pings on a busy connection are harmless.
  *
  * <p>Confined to the reader thread.
  */
@@ -19,7 +19,6 @@ final class KeepAliveEnforcer {
     private static final long MIN_IDLE_INTERVAL_NANOS = TimeUnit.HOURS.toNanos(2);
 
     private final long minIntervalNanos;
-    private final boolean permitWithoutCalls;
     private final Deadline.Ticker ticker;
     private boolean pingSeen;
     private long lastValidPingNanos;
@@ -27,7 +26,6 @@ final class KeepAliveEnforcer {
 
     KeepAliveEnforcer(GrpcServerSettings settings, Deadline.Ticker ticker) {
         this.minIntervalNanos = settings.permitKeepAliveTime().toNanos();
-        this.permitWithoutCalls = settings.permitKeepAliveWithoutCalls();
         this.ticker = ticker;
     }
 
@@ -44,8 +42,7 @@ final class KeepAliveEnforcer {
      */
     void onPing(boolean hasActiveCalls) throws Http2ConnectionException {
         long now = ticker.nanoTime();
-        long requiredIntervalNanos =
-                hasActiveCalls || permitWithoutCalls ? minIntervalNanos : MIN_IDLE_INTERVAL_NANOS;
+        long requiredIntervalNanos = hasActiveCalls ? minIntervalNanos : MIN_IDLE_INTERVAL_NANOS;
         if (!pingSeen || now - lastValidPingNanos >= requiredIntervalNanos) {
             pingSeen = true;
             lastValidPingNanos = now;

@@ -73,7 +73,7 @@ final class StreamOpener {
                             431,
                             Status.INTERNAL.withDescription(
                                     "header list larger than "
-                                            + settings.maxHeaderListBytes()
+                                            + GrpcServerSettings.MAX_HEADER_LIST_BYTES
                                             + " bytes")));
         } else if (headers.isMalformedRequest() || !headers.acceptContent(0, endStream)) {
             resetGuard.recordEvent();
