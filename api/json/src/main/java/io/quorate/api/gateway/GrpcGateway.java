@@ -7,6 +7,7 @@ import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import io.quorate.api.common.MemberScope;
+import io.quorate.api.common.Threads;
 import io.quorate.api.common.memory.MemoryPool;
 import io.quorate.api.http.GrpcTimeout;
 import io.quorate.api.http.HttpHandler;
@@ -24,7 +25,6 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -57,7 +57,7 @@ public final class GrpcGateway implements HttpHandler {
     private final MemoryPool requests;
     private final Predicate<HttpRequest> hasIgnoredCommonName;
     private final Executor executor;
-    private final ScheduledExecutorService timer = createTimer();
+    private final ScheduledExecutorService timer = Threads.newTimer("json-timer");
 
     /**
      * Creates a gateway.
@@ -95,20 +95,6 @@ public final class GrpcGateway implements HttpHandler {
         return method == null
                 ? null
                 : new GatewayMethod<>(method, generated, maxRequestBytes, requests);
-    }
-
-    /**
-     * Creates the deadline timer. It needs no shutdown, because its thread exists only while a
-     * deadline is pending.
-     */
-    private static ScheduledExecutorService createTimer() {
-        var timer =
-                new ScheduledThreadPoolExecutor(
-                        1, Thread.ofPlatform().daemon().name("json-timer").factory());
-        timer.setRemoveOnCancelPolicy(true);
-        timer.setKeepAliveTime(1, TimeUnit.SECONDS);
-        timer.allowCoreThreadTimeOut(true);
-        return timer;
     }
 
     /** Returns the full gRPC method name for each gateway path. */

@@ -3,6 +3,7 @@ package io.quorate.api.tls;
 import static java.lang.System.Logger.Level.WARNING;
 
 import io.quorate.api.common.LogFields;
+import io.quorate.api.common.Threads;
 
 import org.jspecify.annotations.Nullable;
 
@@ -39,7 +40,7 @@ import javax.net.ssl.SSLSession;
 final class ServerSslEngine extends SSLEngine {
     private static final System.Logger LOG = LogFields.logger("io.quorate.api.tls");
 
-    private static final ScheduledThreadPoolExecutor TIMER = createTimer();
+    private static final ScheduledThreadPoolExecutor TIMER = Threads.newTimer("tls-deadlines");
 
     private final SSLEngine delegate;
     private final TlsContexts contexts;
@@ -217,16 +218,6 @@ final class ServerSslEngine extends SSLEngine {
         if (!markHandshakeEnded()) return;
         logRejection("the handshake took longer than " + handshakeTimeout.toMillis() + " ms");
         reader.interrupt();
-    }
-
-    private static ScheduledThreadPoolExecutor createTimer() {
-        var timer =
-                new ScheduledThreadPoolExecutor(
-                        1, Thread.ofPlatform().daemon().name("tls-deadlines").factory());
-        timer.setRemoveOnCancelPolicy(true);
-        timer.setKeepAliveTime(1, TimeUnit.SECONDS);
-        timer.allowCoreThreadTimeOut(true);
-        return timer;
     }
 
     // ---- Plain delegation

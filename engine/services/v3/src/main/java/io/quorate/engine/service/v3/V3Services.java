@@ -7,6 +7,7 @@ import static io.quorate.engine.settings.SecuritySettings.BCRYPT_COST;
 
 import io.grpc.ServerServiceDefinition;
 import io.quorate.api.common.LogFields;
+import io.quorate.api.common.Threads;
 import io.quorate.api.common.Watchdog;
 import io.quorate.api.common.memory.MemoryPool;
 import io.quorate.api.metrics.MetricRegistry;
@@ -49,7 +50,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
@@ -82,7 +82,8 @@ public final class V3Services {
                 "etcd_server_quota_backend_bytes",
                 "Current backend storage quota size in bytes.",
                 () -> MemberSettings.effectiveQuotaBytes(settings));
-        ScheduledExecutorService timer = newTimer();
+        ScheduledThreadPoolExecutor timer = Threads.newTimer("services-timer");
+        Watchdog.current().watch("services-timer", timer);
         Cluster cluster = node.cluster();
         boolean recordLatency = settings.get(METRICS).equals("extensive");
         var grpc =
@@ -182,17 +183,5 @@ public final class V3Services {
                                 .routes())
                 .flatMap(List::stream)
                 .toList();
-    }
-
-    /** Creates a timer whose thread exits when idle, so that it needs no shutdown. */
-    private static ScheduledExecutorService newTimer() {
-        var timer =
-                new ScheduledThreadPoolExecutor(
-                        1, Thread.ofPlatform().daemon().name("services-timer").factory());
-        timer.setRemoveOnCancelPolicy(true);
-        timer.setKeepAliveTime(1, TimeUnit.SECONDS);
-        timer.allowCoreThreadTimeOut(true);
-        Watchdog.current().watch("services-timer", timer);
-        return timer;
     }
 }
