@@ -330,10 +330,6 @@ final class XodusDatabase implements AutoCloseable {
         return files.markFailed(cause);
     }
 
-    void requireUsable() {
-        files.requireUsable();
-    }
-
     long sizeOnDisk() {
         return files.sizeOnDisk();
     }

@@ -117,10 +117,6 @@ final class SsTable {
         return (long) INDEX_ENTRY_MEMORY_BYTES + firstKey.length;
     }
 
-    long entryCount() {
-        return entryCount;
-    }
-
     long tombstoneCount() {
         return tombstoneCount;
     }

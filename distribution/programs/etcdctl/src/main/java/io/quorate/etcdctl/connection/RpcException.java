@@ -16,10 +16,6 @@ public final class RpcException extends RuntimeException {
         this.status = status;
     }
 
-    Status status() {
-        return status;
-    }
-
     /** Returns the cause and the remedies for an {@link OutOfMemoryError} in this process. */
     public static String outOfMemoryMessage() {
         // A StringBuilder, because this runs on every start, and linking a concatenation is slow.

@@ -74,9 +74,4 @@ record UpstreamWatchResponse(WatchResponse envelope, EncodedEvents events) {
     ResponseHeader header() {
         return envelope.getHeader();
     }
-
-    /** Returns the member's store revision at the time of the response. */
-    long revision() {
-        return envelope.getHeader().getRevision();
-    }
 }

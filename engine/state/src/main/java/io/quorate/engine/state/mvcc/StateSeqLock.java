@@ -48,11 +48,6 @@ public final class StateSeqLock {
         }
     }
 
-    /** Returns the current sequence number, for {@link #validate}. */
-    public long sequence() {
-        return sequence;
-    }
-
     /**
      * Returns whether no replacement has been in progress since {@code startSequence} was obtained.
      */

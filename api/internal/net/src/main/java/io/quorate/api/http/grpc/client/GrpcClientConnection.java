@@ -522,10 +522,6 @@ public final class GrpcClientConnection extends Channel {
         return executor;
     }
 
-    Deadline.Ticker ticker() {
-        return ticker;
-    }
-
     Future<?> schedule(Runnable task, long nanos) {
         return scheduler.schedule(task, nanos, TimeUnit.NANOSECONDS);
     }

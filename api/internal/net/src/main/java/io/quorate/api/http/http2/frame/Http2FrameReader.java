@@ -73,11 +73,6 @@ public final class Http2FrameReader {
         partialBytes = 0;
     }
 
-    /** Returns whether the handler has stopped the reader. */
-    boolean isStopped() {
-        return stopped;
-    }
-
     private int skipPreface(byte[] bytes, int position, int end) throws Http2ConnectionException {
         while (prefaceBytesRead < preface.length && position < end) {
             if (bytes[position++] != preface[prefaceBytesRead++]) {
