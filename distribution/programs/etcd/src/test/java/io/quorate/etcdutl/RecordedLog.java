@@ -65,9 +65,11 @@ final class RecordedLog {
                                                 Files.createDirectories(directory),
                                                 new Settings("file", Map.of()),
                                                 64 << 20,
+                                                0,
                                                 background,
                                                 (timing, nanos) -> {},
-                                                failure -> {}));
+                                                failure -> {},
+                                                false));
                 StateWriter state = StateWriter.open(store)) {
             for (int index = 1; index <= LAST_INDEX; index++) {
                 long requestId = index < forkIndex ? index : 1000 + index;

@@ -16,6 +16,8 @@ import io.quorate.api.http.server.HttpListener;
 import io.quorate.api.http.server.http2.GrpcEndpoint;
 import io.quorate.engine.auth.AuthenticationPlugins;
 import io.quorate.engine.node.testing.TestMember;
+import io.quorate.engine.service.pipeline.Pipeline;
+import io.quorate.engine.service.policy.RequestPolicies;
 import io.quorate.engine.service.v3.V3Services;
 import io.quorate.engine.settings.Configuration;
 import io.quorate.engine.state.command.Command;
@@ -41,9 +43,12 @@ public final class UpstreamMember extends TestMember {
         services =
                 V3Services.create(
                         node.api(),
+                        new Pipeline(node.api(), RequestPolicies.NONE),
                         Configuration.DEFAULT
                                 .with(WATCH_PROGRESS_NOTIFY_INTERVAL, "100ms")
                                 .with(BCRYPT_COST, 4),
+                        Optional.empty(),
+                        Optional.empty(),
                         metrics);
     }
 

@@ -443,25 +443,6 @@ public final class Stores implements AutoCloseable {
             implements StorageEnv {
         private static final FileIo FILES = new NioFileIo();
 
-        /** Creates an environment without native memory, in which a damaged log is an error. */
-        public Env(
-                Path directory,
-                Settings settings,
-                long memoryBudgetBytes,
-                Executor background,
-                ObjLongConsumer<Timing> timingObserver,
-                Consumer<StorageException> failureHandler) {
-            this(
-                    directory,
-                    settings,
-                    memoryBudgetBytes,
-                    0,
-                    background,
-                    timingObserver,
-                    failureHandler,
-                    false);
-        }
-
         @Override
         public FileIo io() {
             return FILES;

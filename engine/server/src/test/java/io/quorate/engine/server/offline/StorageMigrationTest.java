@@ -56,9 +56,11 @@ class StorageMigrationTest {
                         path,
                         new io.quorate.spi.plugin.Settings(plugin, Map.of()),
                         16 << 20,
+                        0,
                         Runnable::run,
                         (timing, nanos) -> {},
-                        failure -> {});
+                        failure -> {},
+                        false);
         return type.cast(part == Part.LOG ? provider.openLog(env) : provider.openState(env));
     }
 

@@ -14,20 +14,12 @@ import io.quorate.engine.node.NodeApi;
 import io.quorate.engine.service.peer.PeerEndpoints;
 import io.quorate.engine.service.peer.VersionEndpoint;
 import io.quorate.engine.service.pipeline.Pipeline;
-import io.quorate.engine.service.policy.RequestPolicies;
 
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 
 /** Registers a member's plain HTTP endpoints on Helidon listeners. */
 public final class HttpRoutes {
-    /** The CORS origins when {@code --cors} is not set. */
-    public static final Set<String> NO_ORIGINS = Set.of();
-
-    /** The default of {@code --host-whitelist}, which allows every host name. */
-    public static final Set<String> ANY_HOST = Set.of("*");
-
     private final HttpService versionEndpoint;
     private final HttpService healthEndpoints;
     private final HttpService metricsEndpoint;
@@ -35,28 +27,15 @@ public final class HttpRoutes {
     private final HttpService debugVarsEndpoint;
     private final BrowserFilter browserFilter;
 
-    /** Creates the routes for a member that accepts any host name. */
-    public HttpRoutes(NodeApi node, MetricRegistry metrics, Set<String> corsOrigins) {
-        this(
-                node,
-                new Pipeline(node, RequestPolicies.NONE),
-                metrics,
-                corsOrigins,
-                ANY_HOST,
-                List.of("etcd"),
-                "",
-                new HealthChecks(node, metrics, Optional.empty(), Optional::empty));
-    }
-
     /**
      * Creates the routes.
      *
      * @param node must outlive the routes
      * @param pipeline authorizes the promotions that other members forward
      * @param metrics the registry served at {@code /metrics}; process metrics are added to it
-     * @param corsOrigins the allowed CORS origins, or {@link #NO_ORIGINS}
+     * @param corsOrigins the allowed CORS origins; empty if {@code --cors} is not set
      * @param hostAllowlist the names allowed in the Host header on client listeners, without ports,
-     *     or {@link #ANY_HOST}
+     *     or {@code *}
      * @param commandLine shown without authentication at {@code /debug/vars}, so secrets must be
      *     redacted
      * @param backend the name of the storage backend, which is reported to other members

@@ -19,7 +19,6 @@ import io.quorate.engine.node.NodeApi;
 import io.quorate.engine.node.metrics.RequestFormatter;
 import io.quorate.engine.service.pipeline.Pipeline;
 import io.quorate.engine.service.pipeline.RequestContext;
-import io.quorate.engine.service.policy.RequestPolicies;
 import io.quorate.engine.service.support.SupportCollector;
 import io.quorate.engine.service.tracing.Tracer;
 import io.quorate.engine.service.v3.concurrency.ElectionService;
@@ -108,20 +107,6 @@ public final class V3Services {
                                 metrics),
                         tracer);
         return grpc.bind(routes(node, settings, support, metrics, timer));
-    }
-
-    /**
-     * Creates the services without tracing, auditing, rate limits or certificate authentication.
-     */
-    public static List<ServerServiceDefinition> create(
-            NodeApi node, Configuration settings, MetricRegistry metrics) {
-        return create(
-                node,
-                new Pipeline(node, RequestPolicies.NONE),
-                settings,
-                Optional.empty(),
-                Optional.empty(),
-                metrics);
     }
 
     private static List<Route<?, ?>> routes(

@@ -401,16 +401,7 @@ class HttpRoutesTest {
     @Tag("HT-20")
     void unlistedHostIsRejected() throws Exception {
         HttpRouting.Builder routing = HttpRouting.builder();
-        new HttpRoutes(
-                        node.api(),
-                        new Pipeline(node.api(), RequestPolicies.NONE),
-                        metrics,
-                        HttpRoutes.NO_ORIGINS,
-                        Set.of("db.example", "::1"),
-                        List.of("etcd"),
-                        "memory",
-                        new HealthChecks(node.api(), metrics, Optional.empty(), Optional::empty))
-                .addClientRoutes(routing);
+        routes(Set.of(), Set.of("db.example", "::1")).addClientRoutes(routing);
         startListener(routing);
         assertEquals("200", statusForHost("db.example"));
         assertEquals("200", statusForHost("db.example:2379"));
@@ -431,7 +422,7 @@ class HttpRoutesTest {
     @Tag("HT-22")
     void metricsListenerServesOnlyMetricsAndHealth() throws Exception {
         HttpRouting.Builder routing = HttpRouting.builder();
-        new HttpRoutes(node.api(), metrics, HttpRoutes.NO_ORIGINS).addMetricsRoutes(routing);
+        routes(Set.of(), Set.of("*")).addMetricsRoutes(routing);
         startListener(routing);
         assertEquals(200, get("/metrics").statusCode());
         assertEquals(200, get("/health").statusCode());
@@ -439,13 +430,25 @@ class HttpRoutesTest {
         assertEquals(404, get("/version").statusCode());
     }
 
+    private HttpRoutes routes(Set<String> corsOrigins, Set<String> hostAllowlist) {
+        return new HttpRoutes(
+                node.api(),
+                new Pipeline(node.api(), RequestPolicies.NONE),
+                metrics,
+                corsOrigins,
+                hostAllowlist,
+                List.of("etcd"),
+                "memory",
+                new HealthChecks(node.api(), metrics, Optional.empty(), Optional::empty));
+    }
+
     private void serveClientRoutes() {
-        serveClientRoutes(HttpRoutes.NO_ORIGINS);
+        serveClientRoutes(Set.of());
     }
 
     private void serveClientRoutes(Set<String> corsOrigins) {
         HttpRouting.Builder routing = HttpRouting.builder();
-        new HttpRoutes(node.api(), metrics, corsOrigins).addClientRoutes(routing);
+        routes(corsOrigins, Set.of("*")).addClientRoutes(routing);
         startListener(routing);
     }
 
@@ -591,7 +594,7 @@ class HttpRoutesTest {
 
     private void servePeerRoutes() {
         HttpRouting.Builder routing = HttpRouting.builder();
-        new HttpRoutes(node.api(), metrics, Set.of()).addPeerRoutes(routing);
+        routes(Set.of(), Set.of("*")).addPeerRoutes(routing);
         startListener(routing);
     }
 

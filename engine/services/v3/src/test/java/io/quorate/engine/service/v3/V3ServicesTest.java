@@ -39,6 +39,8 @@ import io.quorate.api.proto.health.HealthGrpc;
 import io.quorate.api.proto.health.HealthListRequest;
 import io.quorate.api.proto.lock.LockGrpc;
 import io.quorate.engine.node.config.ServerVersion;
+import io.quorate.engine.service.pipeline.Pipeline;
+import io.quorate.engine.service.policy.RequestPolicies;
 import io.quorate.engine.settings.Configuration;
 
 import org.junit.jupiter.api.AutoClose;
@@ -48,6 +50,7 @@ import org.junit.jupiter.api.Test;
 import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 
 /** Tests service registration, health, status, hashes, the member list and call metrics. */
@@ -79,7 +82,13 @@ class V3ServicesTest {
     }
 
     private List<ServerServiceDefinition> createServices() {
-        return V3Services.create(server.node.api(), Configuration.DEFAULT, server.metrics);
+        return V3Services.create(
+                server.node.api(),
+                new Pipeline(server.node.api(), RequestPolicies.NONE),
+                Configuration.DEFAULT,
+                Optional.empty(),
+                Optional.empty(),
+                server.metrics);
     }
 
     @Test
