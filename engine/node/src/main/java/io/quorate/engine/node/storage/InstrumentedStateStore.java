@@ -3,15 +3,12 @@ package io.quorate.engine.node.storage;
 import io.quorate.api.metrics.Gauge;
 import io.quorate.api.metrics.Histogram;
 import io.quorate.engine.node.metrics.NodeMetrics;
-import io.quorate.spi.storage.Cursor;
-import io.quorate.spi.storage.Keyspace;
+import io.quorate.engine.state.index.ForwardingReadView;
 import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.ReadView;
 import io.quorate.spi.storage.StateStore;
 import io.quorate.spi.storage.WriteBatch;
 import io.quorate.spi.toolkit.ForwardingStateStore;
-
-import org.jspecify.annotations.Nullable;
 
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -49,39 +46,12 @@ public final class InstrumentedStateStore extends ForwardingStateStore {
     public ReadView view() {
         ReadView view = super.view();
         openViews.add(1);
-        return new CountedView(view, openViews);
+        return new CountedView(view, openViews, new AtomicBoolean());
     }
 
     /** A counted view. Closing is idempotent, as in the backends. */
-    private static final class CountedView implements ReadView {
-        private final ReadView view;
-        private final Gauge openViews;
-        private final AtomicBoolean closed = new AtomicBoolean();
-
-        private CountedView(ReadView view, Gauge openViews) {
-            this.view = view;
-            this.openViews = openViews;
-        }
-
-        @Override
-        public LogPosition applied() {
-            return view.applied();
-        }
-
-        @Override
-        public byte @Nullable [] get(Keyspace keyspace, byte[] key) {
-            return view.get(keyspace, key);
-        }
-
-        @Override
-        public Cursor cursor(
-                Keyspace keyspace,
-                byte @Nullable [] from,
-                byte @Nullable [] toExclusive,
-                boolean descending) {
-            return view.cursor(keyspace, from, toExclusive, descending);
-        }
-
+    private record CountedView(ReadView view, Gauge openViews, AtomicBoolean closed)
+            implements ForwardingReadView {
         @Override
         public void close() {
             if (closed.compareAndSet(false, true)) {

@@ -4,10 +4,10 @@ import static java.lang.System.Logger.Level.WARNING;
 import static java.util.Objects.requireNonNull;
 
 import io.quorate.api.common.LogFields;
+import io.quorate.engine.state.index.ForwardingReadView;
 import io.quorate.engine.state.schema.Keyspaces;
 import io.quorate.spi.storage.Cursor;
 import io.quorate.spi.storage.Keyspace;
-import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.ReadView;
 import io.quorate.spi.storage.SnapshotInstaller;
 
@@ -55,17 +55,7 @@ public final class CheckpointTransfer {
         }
     }
 
-    private record SendingView(ReadView view, CheckpointStore store) implements ReadView {
-        @Override
-        public LogPosition applied() {
-            return view.applied();
-        }
-
-        @Override
-        public byte @Nullable [] get(Keyspace keyspace, byte[] key) {
-            return view.get(keyspace, key);
-        }
-
+    private record SendingView(ReadView view, CheckpointStore store) implements ForwardingReadView {
         @Override
         public Cursor cursor(
                 Keyspace keyspace,
@@ -82,11 +72,6 @@ public final class CheckpointTransfer {
                 warn(e);
             }
             return view.cursor(keyspace, from, toExclusive, descending);
-        }
-
-        @Override
-        public void close() {
-            view.close();
         }
     }
 

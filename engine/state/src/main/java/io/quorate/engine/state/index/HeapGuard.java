@@ -3,7 +3,6 @@ package io.quorate.engine.state.index;
 import io.quorate.api.common.MemberScope;
 import io.quorate.spi.storage.Cursor;
 import io.quorate.spi.storage.Keyspace;
-import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.ReadView;
 import io.quorate.spi.storage.StorageException;
 
@@ -73,17 +72,7 @@ public final class HeapGuard {
         return new GuardedView(view);
     }
 
-    private record GuardedView(ReadView view) implements ReadView {
-        @Override
-        public LogPosition applied() {
-            return view.applied();
-        }
-
-        @Override
-        public byte @Nullable [] get(Keyspace keyspace, byte[] key) {
-            return view.get(keyspace, key);
-        }
-
+    private record GuardedView(ReadView view) implements ForwardingReadView {
         @Override
         public Cursor cursor(
                 Keyspace keyspace,
@@ -91,11 +80,6 @@ public final class HeapGuard {
                 byte @Nullable [] toExclusive,
                 boolean descending) {
             return new GuardedCursor(view.cursor(keyspace, from, toExclusive, descending));
-        }
-
-        @Override
-        public void close() {
-            view.close();
         }
     }
 

@@ -1,8 +1,8 @@
 package io.quorate.engine.state.schema;
 
+import io.quorate.engine.state.index.ForwardingReadView;
 import io.quorate.spi.storage.Cursor;
 import io.quorate.spi.storage.Keyspace;
-import io.quorate.spi.storage.LogPosition;
 import io.quorate.spi.storage.ReadView;
 import io.quorate.spi.storage.WriteBatch;
 
@@ -53,7 +53,7 @@ public final class PartialRevision {
         }
     }
 
-    private static final class FilteredView implements ReadView {
+    private static final class FilteredView implements ForwardingReadView {
         private final ReadView view;
         private final byte[] firstKey;
 
@@ -62,15 +62,15 @@ public final class PartialRevision {
             this.firstKey = firstKey;
         }
 
+        @Override
+        public ReadView view() {
+            return view;
+        }
+
         private boolean isHidden(Keyspace keyspace, byte[] key) {
             return keyspace.equals(Keyspaces.KEY)
                     ? Arrays.compareUnsigned(key, firstKey) >= 0
                     : keyspace.equals(Keyspaces.META) && Arrays.equals(key, MARKER);
-        }
-
-        @Override
-        public LogPosition applied() {
-            return view.applied();
         }
 
         @Override
@@ -114,11 +114,6 @@ public final class PartialRevision {
                     cursor.close();
                 }
             };
-        }
-
-        @Override
-        public void close() {
-            view.close();
         }
     }
 }
