@@ -162,15 +162,17 @@ public final class GrpcClientConnection extends Channel {
                         sink,
                         executor,
                         ServerMemory.UNLIMITED,
-                        settings.streamQueueBytes(),
+                        GrpcClientSettings.STREAM_QUEUE_BYTES,
                         Long.MAX_VALUE,
                         () -> abort(Status.UNAVAILABLE.withDescription("error writing: closed")),
                         () -> {});
         this.frameReader = new Http2FrameReader(new byte[0], this::onFrame);
-        this.hpackDecoder = new HpackDecoder(HEADER_TABLE_BYTES, settings.maxHeaderListBytes());
+        this.hpackDecoder =
+                new HpackDecoder(HEADER_TABLE_BYTES, GrpcClientSettings.MAX_HEADER_LIST_BYTES);
         this.headerAssembler =
                 new HeaderBlockAssembler(
-                        settings.maxHeaderListBytes() + Http2Frames.DEFAULT_MAX_FRAME_BYTES,
+                        GrpcClientSettings.MAX_HEADER_LIST_BYTES
+                                + Http2Frames.DEFAULT_MAX_FRAME_BYTES,
                         this::onHeaderBlock);
         this.receiveWindow = new ConnectionReceiveWindow(writer, settings.connectionWindowBytes());
         this.lastReadNanos = ticker.nanoTime();
@@ -188,7 +190,7 @@ public final class GrpcClientConnection extends Channel {
                         Http2Frames.SETTING_INITIAL_WINDOW_SIZE,
                         settings.streamWindowBytes(),
                         Http2Frames.SETTING_MAX_HEADER_LIST_SIZE,
-                        settings.maxHeaderListBytes()));
+                        GrpcClientSettings.MAX_HEADER_LIST_BYTES));
         receiveWindow.open();
         keepAlive.start();
     }

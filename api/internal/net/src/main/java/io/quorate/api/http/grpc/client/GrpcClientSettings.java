@@ -11,14 +11,10 @@ import java.util.Objects;
  * @param maxMessageBytes the maximum size of a response message, both before and after
  *     decompression; 1 to 2^31-1
  * @param maxSendBytes the maximum size of a request message; 1 to 2^31-1
- * @param maxHeaderListBytes the maximum size of a response header list, as defined for
- *     SETTINGS_MAX_HEADER_LIST_SIZE
  * @param streamWindowBytes the flow-control window of each stream, which bounds the unread data of
  *     a call; 64 KiB to 2^31-1
  * @param connectionWindowBytes the flow-control window of the connection; 64 KiB to 2^31-1. It is
  *     replenished as data arrives, so a call that does not read never blocks other calls
- * @param streamQueueBytes the number of request bytes queued in one call above which {@code
- *     sendMessage} blocks
  * @param keepAliveInterval the idle time after which a PING is sent; zero disables pings
  * @param keepAliveTimeout how long to wait for any data after that PING before failing all calls
  *     with UNAVAILABLE
@@ -28,14 +24,18 @@ import java.util.Objects;
 public record GrpcClientSettings(
         int maxMessageBytes,
         int maxSendBytes,
-        int maxHeaderListBytes,
         int streamWindowBytes,
         int connectionWindowBytes,
-        int streamQueueBytes,
         Duration keepAliveInterval,
         Duration keepAliveTimeout,
         boolean keepAliveWithoutCalls,
         String userAgent) {
+    /** The number of request bytes queued in one call above which {@code sendMessage} blocks. */
+    public static final int STREAM_QUEUE_BYTES = 256 << 10;
+
+    /** The maximum size of a response header list, as defined for SETTINGS_MAX_HEADER_LIST_SIZE. */
+    static final int MAX_HEADER_LIST_BYTES = 64 << 10;
+
     private static final int MIB = 1 << 20;
 
     /** Leaves room for an array's header, without which a full window would take 2 MiB under G1. */
@@ -49,10 +49,8 @@ public record GrpcClientSettings(
             new GrpcClientSettings(
                     Integer.MAX_VALUE,
                     2 * MIB,
-                    64 << 10,
                     STREAM_WINDOW_BYTES,
                     16 * MIB,
-                    MIB / 4,
                     Duration.ZERO,
                     Duration.ofSeconds(20),
                     false,
@@ -64,11 +62,9 @@ public record GrpcClientSettings(
         Objects.requireNonNull(userAgent, "userAgent");
         requireAtLeast("maxMessageBytes", maxMessageBytes, 1);
         requireAtLeast("maxSendBytes", maxSendBytes, 1);
-        requireAtLeast("maxHeaderListBytes", maxHeaderListBytes, 1024);
         requireAtLeast("streamWindowBytes", streamWindowBytes, Http2Frames.DEFAULT_WINDOW_BYTES);
         requireAtLeast(
                 "connectionWindowBytes", connectionWindowBytes, Http2Frames.DEFAULT_WINDOW_BYTES);
-        requireAtLeast("streamQueueBytes", streamQueueBytes, 1);
     }
 
     private static void requireAtLeast(String name, int value, int min) {
@@ -82,10 +78,8 @@ public record GrpcClientSettings(
         return new GrpcClientSettings(
                 maxReceiveBytes,
                 maxRequestBytes,
-                maxHeaderListBytes,
                 streamWindowBytes,
                 connectionWindowBytes,
-                streamQueueBytes,
                 keepAliveInterval,
                 keepAliveTimeout,
                 keepAliveWithoutCalls,
@@ -97,10 +91,8 @@ public record GrpcClientSettings(
         return new GrpcClientSettings(
                 maxMessageBytes,
                 maxSendBytes,
-                maxHeaderListBytes,
                 streamWindowBytes,
                 connectionWindowBytes,
-                streamQueueBytes,
                 interval,
                 timeout,
                 withoutCalls,
@@ -111,10 +103,8 @@ public record GrpcClientSettings(
         return new GrpcClientSettings(
                 maxMessageBytes,
                 maxSendBytes,
-                maxHeaderListBytes,
                 streamWindow,
                 connectionWindow,
-                streamQueueBytes,
                 keepAliveInterval,
                 keepAliveTimeout,
                 keepAliveWithoutCalls,

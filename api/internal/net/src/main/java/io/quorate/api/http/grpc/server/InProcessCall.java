@@ -57,7 +57,8 @@ final class InProcessCall<ReqT, RespT> extends ClientCall<ReqT, RespT> {
         this.settings = settings;
         this.callbacks =
                 new CallbackQueue(
-                        settings.streamQueueBytes(), () -> requireNonNull(server).signalReady());
+                        GrpcClientSettings.STREAM_QUEUE_BYTES,
+                        () -> requireNonNull(server).signalReady());
     }
 
     // ---- io.grpc.ClientCall
