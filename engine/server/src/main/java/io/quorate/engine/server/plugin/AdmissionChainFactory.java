@@ -5,8 +5,6 @@ import static io.quorate.engine.settings.PluginSettings.ADMISSION_SETTING;
 import static io.quorate.engine.settings.PluginSettings.ADMISSION_TIMEOUT;
 import static io.quorate.engine.settings.PluginSettings.TRANSPORT;
 
-import static java.util.Objects.requireNonNull;
-
 import io.quorate.api.common.ConfigException;
 import io.quorate.api.common.LogFields;
 import io.quorate.api.metrics.MetricRegistry;
@@ -45,7 +43,14 @@ public final class AdmissionChainFactory {
             for (String name : names) {
                 AdmissionProvider provider = registry.admission(name);
                 Map<String, String> values = config.get(ADMISSION_SETTING).of(name);
-                open(provider, registry.settings("admission", provider, values), controllers);
+                Settings settings = registry.settings("admission", provider, values);
+                PluginCalls.open(
+                        "admission",
+                        provider,
+                        "open its controller",
+                        settings,
+                        provider::open,
+                        controllers);
             }
         } catch (RuntimeException e) {
             new AdmissionChain(controllers, config.get(ADMISSION_TIMEOUT), metrics).close();
@@ -56,24 +61,6 @@ public final class AdmissionChainFactory {
                 "enabled admission plugins",
                 LogFields.of("plugins", names));
         return Optional.of(new AdmissionChain(controllers, config.get(ADMISSION_TIMEOUT), metrics));
-    }
-
-    /** Opens a plugin, and adds it to a map before the remaining checks so that it gets closed. */
-    private static void open(
-            AdmissionProvider provider,
-            Settings settings,
-            Map<String, AdmissionController> opened) {
-        PluginCalls.run(
-                "admission",
-                provider,
-                "open its controller",
-                () -> {
-                    AdmissionController controller =
-                            requireNonNull(provider.open(settings), "it returned null");
-                    opened.put(provider.name(), controller);
-                    settings.rejectUnknown();
-                    return controller;
-                });
     }
 
     /** Throws {@link ConfigException} if there are such plugins, and etcd members are admitted. */

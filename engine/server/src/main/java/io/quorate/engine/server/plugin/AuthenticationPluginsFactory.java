@@ -6,8 +6,6 @@ import static io.quorate.engine.settings.PluginSettings.AUTHENTICATION_SETTING;
 import static io.quorate.engine.settings.PluginSettings.AUTHENTICATION_TIMEOUT;
 import static io.quorate.engine.settings.PluginSettings.TRANSPORT;
 
-import static java.util.Objects.requireNonNull;
-
 import io.quorate.api.common.ConfigException;
 import io.quorate.engine.auth.AuthenticationPlugins;
 import io.quorate.engine.server.config.ServerConfig;
@@ -42,9 +40,13 @@ public final class AuthenticationPluginsFactory {
             for (String name : config.get(AUTHENTICATION_PLUGIN)) {
                 Map<String, String> values = config.get(AUTHENTICATION_SETTING).of(name);
                 AuthenticationProvider provider = registry.authentication(name);
-                open(
+                Settings settings = registry.settings("authentication", provider, values);
+                PluginCalls.open(
+                        "authentication",
                         provider,
-                        registry.settings("authentication", provider, values),
+                        "open its authenticator",
+                        settings,
+                        provider::open,
                         authenticators);
             }
         } catch (RuntimeException e) {
@@ -52,22 +54,6 @@ public final class AuthenticationPluginsFactory {
             throw e;
         }
         return Optional.of(newChain(authenticators, config, memoryBytes));
-    }
-
-    /** Opens a plugin, and adds it to a map before the remaining checks so that it gets closed. */
-    private static void open(
-            AuthenticationProvider provider, Settings settings, Map<String, Authenticator> opened) {
-        PluginCalls.run(
-                "authentication",
-                provider,
-                "open its authenticator",
-                () -> {
-                    Authenticator authenticator =
-                            requireNonNull(provider.open(settings), "it returned null");
-                    opened.put(provider.name(), authenticator);
-                    settings.rejectUnknown();
-                    return authenticator;
-                });
     }
 
     private static AuthenticationPlugins newChain(

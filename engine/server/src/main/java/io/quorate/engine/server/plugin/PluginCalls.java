@@ -5,13 +5,16 @@ import io.quorate.api.common.LogFields;
 import io.quorate.spi.discovery.DiscoveryException;
 import io.quorate.spi.loader.LinkageErrors;
 import io.quorate.spi.plugin.Plugin;
+import io.quorate.spi.plugin.Settings;
 import io.quorate.spi.storage.DecoratedStorageProvider;
 import io.quorate.spi.storage.StorageException;
 import io.quorate.spi.transport.TransportException;
 
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.util.Map;
 import java.util.Objects;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 
@@ -42,6 +45,26 @@ public final class PluginCalls {
             if (isSettingsError(e, plugin)) throw new ConfigException(e.getMessage(), e);
             throw pluginFailure(kind, plugin, operation, e);
         }
+    }
+
+    /** Opens a plugin, and adds it to a map before the remaining checks so that it gets closed. */
+    static <T> void open(
+            String kind,
+            Plugin plugin,
+            String operation,
+            Settings settings,
+            Function<Settings, T> opener,
+            Map<String, T> opened) {
+        run(
+                kind,
+                plugin,
+                operation,
+                () -> {
+                    T instance = Objects.requireNonNull(opener.apply(settings), "it returned null");
+                    opened.put(plugin.name(), instance);
+                    settings.rejectUnknown();
+                    return instance;
+                });
     }
 
     /**
