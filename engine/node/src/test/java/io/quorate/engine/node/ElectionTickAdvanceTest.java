@@ -12,7 +12,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.engine.node.config.NodeConfig;
-import io.quorate.engine.node.membership.ClusterEnvironment;
 import io.quorate.engine.node.membership.IdentityStore;
 import io.quorate.engine.node.raft.ElectionTickAdvance;
 import io.quorate.engine.node.runtime.NodeRuntime;
@@ -206,7 +205,7 @@ final class ElectionTickAdvanceTest {
             node =
                     Node.start(
                             config,
-                            new ClusterEnvironment(
+                            TestMember.environment(
                                     Optional.of(network.transportFactory()),
                                     Optional.empty(),
                                     IdentityStore.NONE),

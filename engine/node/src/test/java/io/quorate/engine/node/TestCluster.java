@@ -16,7 +16,6 @@ import io.quorate.api.common.memory.MemoryBudget;
 import io.quorate.api.metrics.MetricRegistry;
 import io.quorate.backend.memory.MemoryStorageProvider;
 import io.quorate.engine.node.config.NodeConfig;
-import io.quorate.engine.node.membership.ClusterEnvironment;
 import io.quorate.engine.node.membership.ExistingCluster;
 import io.quorate.engine.node.membership.MemberIds;
 import io.quorate.engine.node.runtime.NodeRuntime;
@@ -419,7 +418,7 @@ public final class TestCluster implements AutoCloseable {
             NodeConfig config =
                     NodeConfig.of(settings, peerUrls, initialCluster).with(memory.get());
             var environment =
-                    new ClusterEnvironment(
+                    TestMember.environment(
                             Optional.of(network.transportFactory()),
                             existingCluster,
                             identityStores.computeIfAbsent(

@@ -26,20 +26,4 @@ public record ClusterEnvironment(
         IdentityStore timelineStore,
         IdentityStore forcedStartStore,
         boolean automatic,
-        Optional<WitnessClient> witness) {
-
-    /** Creates the environment of a member without automatic membership or a witness. */
-    public ClusterEnvironment(
-            Optional<TransportFactory> transportFactory,
-            Optional<ExistingCluster> clusterToJoin,
-            IdentityStore identityStore) {
-        this(
-                transportFactory,
-                clusterToJoin,
-                identityStore,
-                IdentityStore.NONE,
-                IdentityStore.NONE,
-                false,
-                Optional.empty());
-    }
-}
+        Optional<WitnessClient> witness) {}

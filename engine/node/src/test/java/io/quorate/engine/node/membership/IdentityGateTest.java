@@ -278,7 +278,7 @@ final class IdentityGateTest {
             Optional<ExistingCluster> clusterToJoin =
                     Optional.of(new ExistingCluster(7, List.of()))
                             .filter(_ -> origin == Origin.JOINED);
-            this.settings = new ClusterEnvironment(Optional.empty(), clusterToJoin, store);
+            this.settings = TestMember.environment(Optional.empty(), clusterToJoin, store);
             log.initialize(new LogIdentity(7, id));
             if (origin == Origin.IMPORTED) append(1);
             directories.add(this);

@@ -15,7 +15,9 @@ import io.quorate.backend.memory.MemoryStorageProvider;
 import io.quorate.engine.node.Node;
 import io.quorate.engine.node.config.NodeConfig;
 import io.quorate.engine.node.membership.ClusterEnvironment;
+import io.quorate.engine.node.membership.ExistingCluster;
 import io.quorate.engine.node.membership.IdentityStore;
+import io.quorate.engine.node.peer.TransportFactory;
 import io.quorate.engine.node.runtime.NodeRuntime;
 import io.quorate.engine.node.runtime.Ticker;
 import io.quorate.engine.node.runtime.Workers;
@@ -56,7 +58,7 @@ import java.util.random.RandomGenerator;
 public class TestMember implements AutoCloseable {
     public static final NodeConfig CONFIG = configOnHost("localhost");
     public static final ClusterEnvironment STANDALONE =
-            new ClusterEnvironment(Optional.empty(), Optional.empty(), IdentityStore.NONE);
+            environment(Optional.empty(), Optional.empty(), IdentityStore.NONE);
 
     private static final AtomicLong WALL_MILLIS = new AtomicLong(1_700_000_000_000L);
 
@@ -272,5 +274,20 @@ public class TestMember implements AutoCloseable {
 
     public static String text(byte[] bytes) {
         return new String(bytes, StandardCharsets.UTF_8);
+    }
+
+    /** Returns the environment of a member without automatic membership or a witness. */
+    public static ClusterEnvironment environment(
+            Optional<TransportFactory> transportFactory,
+            Optional<ExistingCluster> clusterToJoin,
+            IdentityStore identityStore) {
+        return new ClusterEnvironment(
+                transportFactory,
+                clusterToJoin,
+                identityStore,
+                IdentityStore.NONE,
+                IdentityStore.NONE,
+                false,
+                Optional.empty());
     }
 }
