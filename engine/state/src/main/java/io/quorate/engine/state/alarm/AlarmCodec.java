@@ -4,6 +4,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 
 import io.quorate.api.proto.AlarmMember;
 import io.quorate.engine.state.model.Alarm;
+import io.quorate.engine.state.schema.Keyspaces;
 import io.quorate.spi.storage.StorageException;
 
 /**
@@ -38,9 +39,6 @@ public final class AlarmCodec {
     }
 
     private static StorageException malformedRecordException() {
-        return new StorageException.CorruptionException(
-                "keyspace alarm: a record is not an etcdserverpb.AlarmMember; restore this member"
-                        + " from a snapshot or from its peers",
-                null);
+        return Keyspaces.corruption("keyspace alarm: a record is not an etcdserverpb.AlarmMember");
     }
 }

@@ -7,6 +7,7 @@ import com.google.protobuf.Parser;
 
 import io.quorate.api.proto.datadir.StoredUser;
 import io.quorate.engine.state.model.Permission;
+import io.quorate.engine.state.schema.Keyspaces;
 import io.quorate.spi.storage.StorageException;
 
 import java.nio.charset.StandardCharsets;
@@ -102,11 +103,7 @@ final class AuthRecordCodec {
     }
 
     private static StorageException malformedRecordException(String keyspace) {
-        return new StorageException.CorruptionException(
-                "keyspace "
-                        + keyspace
-                        + ": a record is not a valid etcd 3.7 user or role; restore this member"
-                        + " from a snapshot or from its peers",
-                null);
+        return Keyspaces.corruption(
+                "keyspace " + keyspace + ": a record is not a valid etcd 3.7 user or role");
     }
 }

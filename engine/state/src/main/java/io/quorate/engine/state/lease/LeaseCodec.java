@@ -76,11 +76,9 @@ public final class LeaseCodec {
     }
 
     private static StorageException malformedRecordException(byte[] key) {
-        return new StorageException.CorruptionException(
+        return Keyspaces.corruption(
                 "keyspace lease, record "
                         + HexFormat.of().formatHex(key)
-                        + ": not a leasepb.Lease; restore this member from a snapshot or from its"
-                        + " peers",
-                null);
+                        + ": not a leasepb.Lease");
     }
 }

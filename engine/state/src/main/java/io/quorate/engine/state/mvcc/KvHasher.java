@@ -10,7 +10,6 @@ import io.quorate.engine.state.schema.RevisionKey;
 import io.quorate.spi.storage.Cursor;
 import io.quorate.spi.storage.ReadView;
 import io.quorate.spi.storage.StateStore;
-import io.quorate.spi.storage.StorageException;
 
 import org.jspecify.annotations.Nullable;
 
@@ -147,10 +146,8 @@ public final class KvHasher {
         }
         cachedRecords.tailMap(lastKey, false).forEach((key, record) -> add(crc, key, record));
         if (remainingRecords != 0) {
-            throw new StorageException.CorruptionException(
-                    "keyspace key does not have the same records as the key index; restore this"
-                            + " member from a snapshot or from its peers",
-                    null);
+            throw Keyspaces.corruption(
+                    "keyspace key does not have the same records as the key index");
         }
         return (int) crc.getValue();
     }

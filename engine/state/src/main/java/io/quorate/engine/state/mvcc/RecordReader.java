@@ -83,20 +83,14 @@ public final class RecordReader implements AutoCloseable {
     }
 
     public static StorageException missingRecordException(byte[] key) {
-        return new StorageException.CorruptionException(
-                "keyspace key is missing the indexed record "
-                        + HexFormat.of().formatHex(key)
-                        + "; restore this member from a snapshot or from its"
-                        + " peers",
-                null);
+        return Keyspaces.corruption(
+                "keyspace key is missing the indexed record " + HexFormat.of().formatHex(key));
     }
 
     /** Returns the error for a record that cannot be parsed. */
     public static StorageException malformedRecordException(Keyspace keyspace, String key) {
-        return new StorageException.CorruptionException(
-                "keyspace %s: record \"%s\" is malformed; restore this member from a snapshot or from its peers"
-                        .formatted(keyspace.name(), key),
-                null);
+        return Keyspaces.corruption(
+                "keyspace %s: record \"%s\" is malformed".formatted(keyspace.name(), key));
     }
 
     @Override

@@ -266,10 +266,7 @@ public final class KeyValueCodec {
     }
 
     private static StorageException malformedRecordException() {
-        return new StorageException.CorruptionException(
-                "keyspace key: a record is not an mvccpb.KeyValue; restore this member from a"
-                        + " snapshot or from its peers",
-                null);
+        return Keyspaces.corruption("keyspace key: a record is not an mvccpb.KeyValue");
     }
 
     public long createRevision() {

@@ -1,6 +1,7 @@
 package io.quorate.engine.state.schema;
 
 import io.quorate.spi.storage.Keyspace;
+import io.quorate.spi.storage.StorageException;
 
 import java.util.List;
 
@@ -64,5 +65,11 @@ public final class Keyspaces {
      */
     public static boolean hasUserDataInKeys(Keyspace keyspace) {
         return keyspace.id() != KEY.id() && keyspace.id() != CHECKPOINT.id();
+    }
+
+    /** Returns the error for a record that is missing or malformed, with the remedy appended. */
+    public static StorageException corruption(String problem) {
+        return new StorageException.CorruptionException(
+                problem + "; restore this member from a snapshot or from its peers", null);
     }
 }

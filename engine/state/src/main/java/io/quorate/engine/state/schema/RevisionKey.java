@@ -1,7 +1,6 @@
 package io.quorate.engine.state.schema;
 
 import io.quorate.engine.state.index.IndexEntry;
-import io.quorate.spi.storage.StorageException;
 
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
@@ -38,12 +37,8 @@ public final class RevisionKey {
         boolean validLength =
                 key.length == LENGTH || (key.length == LENGTH + 1 && key[LENGTH] == 't');
         if (!validLength || key[8] != '_' || (long) BIG_ENDIAN_LONG.get(key, 0) < 0) {
-            throw new StorageException.CorruptionException(
-                    "keyspace key, record "
-                            + HexFormat.of().formatHex(key)
-                            + ": not a revision; restore this member from a snapshot or from its"
-                            + " peers",
-                    null);
+            throw Keyspaces.corruption(
+                    "keyspace key, record " + HexFormat.of().formatHex(key) + ": not a revision");
         }
         return (long) BIG_ENDIAN_LONG.get(key, 0);
     }
