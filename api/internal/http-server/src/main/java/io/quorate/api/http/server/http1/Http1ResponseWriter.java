@@ -14,6 +14,7 @@ import io.quorate.api.http.server.helidon.SocketSink;
 import org.jspecify.annotations.Nullable;
 
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.concurrent.CompletableFuture;
@@ -143,15 +144,12 @@ final class Http1ResponseWriter implements HttpResponseWriter {
 
     @Override
     public synchronized void addHeaders(HeaderFields fields) {
-        byte[] combinedHeaders =
-                Arrays.copyOf(extraHeaders, extraHeaders.length + fields.encodeHttp1().length);
-        System.arraycopy(
-                fields.encodeHttp1(),
-                0,
-                combinedHeaders,
-                extraHeaders.length,
-                fields.encodeHttp1().length);
-        extraHeaders = combinedHeaders;
+        byte[] lines = fields.encodeHttp1();
+        extraHeaders =
+                ByteBuffer.allocate(extraHeaders.length + lines.length)
+                        .put(extraHeaders)
+                        .put(lines)
+                        .array();
     }
 
     @Override

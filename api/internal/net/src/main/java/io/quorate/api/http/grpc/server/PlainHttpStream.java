@@ -312,17 +312,8 @@ final class PlainHttpStream
 
     @Override
     public void addHeaders(HeaderFields fields) {
-        byte[] combinedHeaders =
-                Arrays.copyOf(
-                        encodedExtraHeaders,
-                        encodedExtraHeaders.length + fields.encodeHttp2().length);
-        System.arraycopy(
-                fields.encodeHttp2(),
-                0,
-                combinedHeaders,
-                encodedExtraHeaders.length,
-                fields.encodeHttp2().length);
-        encodedExtraHeaders = combinedHeaders;
+        encodedExtraHeaders =
+                new HeaderBlockBuilder().add(encodedExtraHeaders).add(fields.encodeHttp2()).build();
     }
 
     @Override
