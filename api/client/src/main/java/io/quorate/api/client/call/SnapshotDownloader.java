@@ -1,5 +1,6 @@
 package io.quorate.api.client.call;
 
+import io.quorate.api.common.Sha256;
 import io.quorate.api.client.ResponseStream;
 import io.quorate.api.proto.SnapshotResponse;
 
@@ -7,7 +8,6 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.WritableByteChannel;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.Optional;
 
 /** Writes a snapshot stream to a channel and verifies its trailing SHA-256 checksum. */
@@ -24,7 +24,7 @@ public final class SnapshotDownloader {
      */
     public static long copy(ResponseStream<SnapshotResponse> chunks, WritableByteChannel out)
             throws IOException {
-        MessageDigest digest = sha256();
+        MessageDigest digest = Sha256.newDigest();
         byte[] tail = new byte[0];
         long size = 0;
         for (Optional<SnapshotResponse> chunk = chunks.next();
@@ -60,15 +60,6 @@ public final class SnapshotDownloader {
         ByteBuffer buffer = ByteBuffer.wrap(bytes);
         while (buffer.hasRemaining()) {
             out.write(buffer);
-        }
-    }
-
-    private static MessageDigest sha256() {
-        try {
-            return MessageDigest.getInstance("SHA-256");
-        } catch (NoSuchAlgorithmException e) {
-            // SHA-256 is required on every Java platform.
-            throw new AssertionError(e);
         }
     }
 }
