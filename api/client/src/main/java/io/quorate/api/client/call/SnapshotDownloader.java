@@ -1,7 +1,7 @@
 package io.quorate.api.client.call;
 
-import io.quorate.api.common.Sha256;
 import io.quorate.api.client.ResponseStream;
+import io.quorate.api.common.Sha256;
 import io.quorate.api.proto.SnapshotResponse;
 
 import java.io.IOException;

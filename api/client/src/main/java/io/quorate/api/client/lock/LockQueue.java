@@ -491,8 +491,9 @@ final class LockQueue {
 
     private void linger() {
         long ticket = waiters.lastTicket();
-        if (watch.isRunning() && failure == null)
+        if (watch.isRunning() && failure == null) {
             watch.linger(() -> waiters.lastTicket() == ticket);
+        }
         else retire();
     }
 

@@ -456,8 +456,9 @@ public final class RpcClient implements AutoCloseable {
      * Returns whether no endpoint was reached, and each for a reason that waiting does not cure.
      */
     public boolean isMisconfigured(Status status) {
-        if (!follows(LEAVES_BAD_MEMBERS) || !(status.getCause() instanceof ConnectionException))
+        if (!follows(LEAVES_BAD_MEMBERS) || !(status.getCause() instanceof ConnectionException)) {
             return false;
+        }
         List<ConnectionException> failures = ordinary.connections().latestFailures();
         return !failures.isEmpty()
                 && failures.stream()

@@ -1,7 +1,7 @@
 package io.quorate.engine.service.console.keys;
 
-import io.quorate.api.common.LockKeys;
 import io.quorate.api.common.Latin1Strings;
+import io.quorate.api.common.LockKeys;
 import io.quorate.engine.service.console.query.QueryBudget;
 import io.quorate.engine.service.console.query.QueryContext;
 import io.quorate.engine.service.console.query.QueryHandler;
