@@ -493,8 +493,9 @@ final class LockQueue {
         long ticket = waiters.lastTicket();
         if (watch.isRunning() && failure == null) {
             watch.linger(() -> waiters.lastTicket() == ticket);
+        } else {
+            retire();
         }
-        else retire();
     }
 
     private void retire() {

@@ -101,9 +101,11 @@ public final class BrowserFilter implements Filter {
             if (!allowedHosts.contains(host)) return Optional.of(rejectHost(host));
         }
         String origin = request.header("origin");
-        if (allowAnyOrigin) corsHeaders.accept(WILDCARD_HEADERS);
-        else if (!origin.isEmpty() && originPolicy.isListed(origin))
+        if (allowAnyOrigin) {
+            corsHeaders.accept(WILDCARD_HEADERS);
+        } else if (!origin.isEmpty() && originPolicy.isListed(origin)) {
             corsHeaders.accept(corsHeaders(origin));
+        }
         if (request.method().equals("OPTIONS")) return Optional.of(new Reply(Status.OK_200, ""));
 
         boolean isRead = request.method().equals("GET") || request.method().equals("HEAD");
