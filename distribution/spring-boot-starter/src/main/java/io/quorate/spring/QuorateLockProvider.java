@@ -62,7 +62,7 @@ public final class QuorateLockProvider implements ExtensibleLockProvider {
                 "shedlock/" + URLEncoder.encode(configuration.getName(), StandardCharsets.UTF_8);
         Optional<FixedLock> lock;
         try {
-            lock = client.locks().tryLockFor(name, timeUntil(configuration.getLockAtMostUntil()));
+            lock = client.locks().tryLockFor(name, lifetimeOf(configuration));
         } catch (StatusRuntimeException e) {
             throw new LockException(
                     "cannot take the lock \"" + configuration.getName() + "\": " + e.getMessage(),
@@ -98,6 +98,12 @@ public final class QuorateLockProvider implements ExtensibleLockProvider {
                 || (minimum.isPositive()
                         && delay.compareTo(minimum) > 0
                         && delay.compareTo(MIN_ACQUIRE_TIMEOUT) > 0);
+    }
+
+    /** Is positive even if the time is over, which the caller checks after the response. */
+    private static Duration lifetimeOf(LockConfiguration configuration) {
+        Duration remaining = timeUntil(configuration.getLockAtMostUntil());
+        return remaining.isPositive() ? remaining : Duration.ofNanos(1);
     }
 
     private static Duration timeUntil(Instant time) {
@@ -139,7 +145,7 @@ public final class QuorateLockProvider implements ExtensibleLockProvider {
             try {
                 boolean isHeld =
                         timeUntil(lockConfiguration.getLockAtMostUntil()).isPositive()
-                                && held.holdFor(timeUntil(extended.getLockAtMostUntil()))
+                                && held.holdFor(lifetimeOf(extended))
                                 && timeUntil(extended.getLockAtMostUntil()).isPositive();
                 if (!isHeld) held.close();
                 Optional<SimpleLock> next =

@@ -12,7 +12,8 @@ public interface FixedLock extends AutoCloseable {
     /**
      * Replaces the lifetime with one that starts now.
      *
-     * @return false if the lock was lost. It is then closed
+     * @param lifetime positive; see {@link LockClient#tryLockFor}
+     * @return false if the lock was lost or closed
      * @throws RequestFailedException if the lifetime is unchanged; ABORTED if another kind of lock
      *     waits for this one
      * @throws OutcomeUnknownException if the lock has either the old or the new lifetime
@@ -21,7 +22,8 @@ public interface FixedLock extends AutoCloseable {
 
     /**
      * Releases the lock after a delay, even if this process exits first. If the cluster cannot be
-     * told, the release depends on this client. It ignores interrupts.
+     * told, the release depends on this client. It ignores interrupts. A later {@link #close} has
+     * no effect.
      *
      * @param delay releases at once if it is not positive
      */

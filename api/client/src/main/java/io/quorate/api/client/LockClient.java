@@ -85,7 +85,8 @@ public final class LockClient {
      * Takes a lock with a fixed lifetime, if no key is under {@code NAME/}. It does not wait. Use
      * it for a scheduled job that must not run again after a crash.
      *
-     * @param lifetime counts from this call, so it may be over when a slow call returns
+     * @param lifetime positive, and cut to 100 years. It counts from this call, so it may be over
+     *     when a slow call returns
      * @throws OutcomeUnknownException if the lock may be taken for its lifetime, without a holder
      */
     public Optional<FixedLock> tryLockFor(String name, Duration lifetime) {

@@ -48,6 +48,9 @@ final class FixedLeaseLock implements FixedLock {
     private @Nullable Deadline end;
     private @Nullable Future<?> expiry;
 
+    /** Whether the holder has closed the lock, at once or with a delay. */
+    private boolean isClosed;
+
     FixedLeaseLock(Locks locks, LeaseRenewer renewer, String name) {
         this.locks = locks;
         this.renewer = renewer;
@@ -56,22 +59,33 @@ final class FixedLeaseLock implements FixedLock {
     }
 
     synchronized boolean tryAcquire(Duration lifetime) {
-        Deadline deadline = Futures.deadlineAfter(lifetime);
+        Deadline deadline = endOf(lifetime);
         var whileFree = TxnRequest.newBuilder().addCompare(QueueKeys.isFree(prefix));
         try {
             // Most callers find the lock taken, and then write nothing.
             return commit(whileFree).getSucceeded()
                     && putOnNewLease(whileFree, deadline).getSucceeded();
         } catch (StatusRuntimeException e) {
-            close();
+            release();
             throw e;
         }
     }
 
-    /** A lease cannot change its TTL, and a key's name contains its lease, so the key moves. */
+    private static Deadline endOf(Duration lifetime) {
+        if (!requireNonNull(lifetime, "lifetime").isPositive()) {
+            throw new IllegalArgumentException("the lifetime must be positive");
+        }
+        return Futures.deadlineAfter(lifetime);
+    }
+
     @Override
     public synchronized boolean holdFor(Duration lifetime) {
-        Deadline deadline = Futures.deadlineAfter(lifetime);
+        Deadline deadline = endOf(lifetime);
+        return !isClosed && holdUntil(deadline);
+    }
+
+    /** A lease cannot change its TTL, and a key's name contains its lease, so the key moves. */
+    private synchronized boolean holdUntil(Deadline deadline) {
         for (long lease : List.copyOf(leases.reversed())) {
             ByteString key = QueueKeys.keyOf(prefix, lease, 0);
             // The new key would be behind a waiter's, which would then get the lock too.
@@ -94,7 +108,7 @@ final class FixedLeaseLock implements FixedLock {
                                         + "; use its name only for locks with a fixed lifetime"));
             }
         }
-        close();
+        release();
         return false;
     }
 
@@ -111,7 +125,7 @@ final class FixedLeaseLock implements FixedLock {
                         .setLease(lease);
         TxnResponse response = commit(txn.addSuccess(Ops.write(put)));
         if (response.getSucceeded()) {
-            closeAt(deadline);
+            releaseAt(deadline);
             while (leases.size() > 1) revoke(leases.removeFirst());
         } else {
             revoke(leases.removeLast());
@@ -124,33 +138,37 @@ final class FixedLeaseLock implements FixedLock {
     }
 
     /** A lease can expire late, so a running holder also revokes it on time. */
-    private synchronized void closeAt(Deadline deadline) {
+    private synchronized void releaseAt(Deadline deadline) {
         if (expiry != null) expiry.cancel(false);
         end = deadline;
         expiry =
                 locks.rpc.schedule(
-                        () -> locks.rpc.executor().execute(this::closeIfDue),
+                        () -> locks.rpc.executor().execute(this::releaseIfDue),
                         deadline.timeRemaining(TimeUnit.NANOSECONDS));
     }
 
     /** An extension can overtake the timer, and a closing client runs it early. */
-    private synchronized void closeIfDue() {
-        if (requireNonNull(end).isExpired()) close();
+    private synchronized void releaseIfDue() {
+        if (requireNonNull(end).isExpired()) release();
     }
 
     @Override
     public void closeAfter(Duration delay) {
+        synchronized (this) {
+            if (isClosed) return;
+            isClosed = true;
+        }
         if (!delay.isPositive()) {
-            close();
+            release();
             return;
         }
         Deadline deadline = Futures.deadlineAfter(delay);
         Runnable shorten =
                 () -> {
                     try {
-                        holdFor(delay);
+                        holdUntil(deadline);
                     } catch (StatusRuntimeException e) {
-                        closeAt(deadline);
+                        releaseAt(deadline);
                     }
                 };
         // An interrupt would cancel the calls. It cannot reach that thread, nor end the join.
@@ -158,7 +176,11 @@ final class FixedLeaseLock implements FixedLock {
     }
 
     @Override
-    public synchronized void close() {
+    public void close() {
+        closeAfter(Duration.ZERO);
+    }
+
+    private synchronized void release() {
         if (expiry != null) expiry.cancel(false);
         while (!leases.isEmpty()) revoke(leases.removeLast());
     }
@@ -174,5 +196,10 @@ final class FixedLeaseLock implements FixedLock {
                     "the lock %s may stay until its lease expires: %s"
                             .formatted(prefix.toStringUtf8(), e.getMessage()));
         }
+    }
+
+    @Override
+    public String toString() {
+        return "FixedLock[" + prefix.toStringUtf8() + "]";
     }
 }

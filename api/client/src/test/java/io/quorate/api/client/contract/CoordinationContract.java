@@ -97,6 +97,29 @@ public abstract class CoordinationContract extends ContractBase {
     }
 
     @Test
+    void fixedLockRejectsALifetimeThatExcludesNobody() {
+        try (FixedLock lock = client.locks().tryLockFor(name, Duration.ofHours(1)).orElseThrow()) {
+            for (Duration lifetime : List.of(Duration.ZERO, Duration.ofSeconds(-5))) {
+                assertThrows(IllegalArgumentException.class, () -> lock.holdFor(lifetime));
+                assertThrows(
+                        IllegalArgumentException.class,
+                        () -> other.locks().tryLockFor(name, lifetime));
+            }
+        }
+    }
+
+    @Test
+    void closingAFixedLockKeepsTheDelayOfAnEarlierClose() {
+        try (FixedLock lock = client.locks().tryLockFor(name, Duration.ofHours(2)).orElseThrow()) {
+            lock.closeAfter(Duration.ofHours(1));
+            assertFalse(lock.holdFor(Duration.ofHours(2)));
+        }
+
+        long lease = other.locks().list(name).getFirst().holder().leaseId();
+        assertEquals(3600, other.leases().timeToLive(lease, false).getGrantedTTL(), 60);
+    }
+
+    @Test
     void newLifetimeOfAFixedLockDoesNotLetAWaiterIn() throws Exception {
         FixedLock lock = client.locks().tryLockFor(name, Duration.ofHours(1)).orElseThrow();
         Task<FencedLock> waiter = fork(() -> other.lock(name));
