@@ -180,7 +180,7 @@ enum InjectedBug {
             var loaded = loadComponents(view, components.leases());
             components = new StateComponents(
                     loaded.writer(), loaded.leases(), loaded.compactor(), loaded.checkpointer(),
-                    loaded.membership(),
+                    loaded.verifier(), loaded.membership(),
                     loaded.alarms(), loaded.downgrade(), components.auth(), loaded.meta());
             """),
     ROLE_REVOCATION_NOT_PERSISTED(
