@@ -3,7 +3,7 @@ package io.quorate.api.client;
 import com.google.protobuf.ByteString;
 
 import io.quorate.api.client.call.Calls;
-import io.quorate.api.client.lock.CallerLeaseLocks;
+import io.quorate.api.client.lock.SessionlessLocks;
 import io.quorate.api.client.rpc.RpcClient;
 import io.quorate.api.proto.election.CampaignResponse;
 import io.quorate.api.proto.election.ElectionGrpc;
@@ -20,11 +20,11 @@ import io.quorate.api.proto.election.ResignResponse;
  */
 public final class ElectionClient {
     private final RpcClient rpc;
-    private final CallerLeaseLocks leaseLocks;
+    private final SessionlessLocks locks;
 
-    ElectionClient(RpcClient rpc, CallerLeaseLocks leaseLocks) {
+    ElectionClient(RpcClient rpc, SessionlessLocks locks) {
         this.rpc = rpc;
-        this.leaseLocks = leaseLocks;
+        this.locks = locks;
     }
 
     /**
@@ -37,7 +37,7 @@ public final class ElectionClient {
      * @return a response with the leader key, which {@link #proclaim} and {@link #resign} require
      */
     public CampaignResponse campaign(ByteString name, long leaseId, ByteString value) {
-        return leaseLocks.campaign(name, leaseId, value);
+        return locks.campaign(name, leaseId, value);
     }
 
     /** Updates the leader's value without a new election. */
@@ -74,7 +74,7 @@ public final class ElectionClient {
             throw new IllegalArgumentException("use the leader key that campaign returned");
         }
         return ResignResponse.newBuilder()
-                .setHeader(leaseLocks.release(leaderKey.getKey(), leaderKey.getRev()))
+                .setHeader(locks.release(leaderKey.getKey(), leaderKey.getRev()))
                 .build();
     }
 }

@@ -3,8 +3,8 @@ package io.quorate.api.client;
 import com.google.protobuf.ByteString;
 
 import io.quorate.api.client.call.Ops;
-import io.quorate.api.client.lock.CallerLeaseLocks;
 import io.quorate.api.client.lock.OwnerLabel;
+import io.quorate.api.client.lock.SessionlessLocks;
 import io.quorate.api.common.LockKeys;
 import io.quorate.api.proto.lock.LockResponse;
 import io.quorate.api.proto.lock.UnlockResponse;
@@ -25,11 +25,11 @@ import java.util.TreeMap;
  */
 public final class LockClient {
     private final KvClient kv;
-    private final CallerLeaseLocks leaseLocks;
+    private final SessionlessLocks locks;
 
-    LockClient(KvClient kv, CallerLeaseLocks leaseLocks) {
+    LockClient(KvClient kv, SessionlessLocks locks) {
         this.kv = kv;
-        this.leaseLocks = leaseLocks;
+        this.locks = locks;
     }
 
     /**
@@ -42,22 +42,22 @@ public final class LockClient {
      */
     public List<LockInfo> list(String prefix) {
         Map<String, List<LockInfo.Claim>> queues = new TreeMap<>();
-        for (KeyValue kv : this.kv.scan(prefix)) {
-            String key = kv.getKey().toStringUtf8();
-            int nameEnd = LockKeys.claimStart(key, kv.getLease()) - 1;
-            if (nameEnd > 0 && kv.getKey().isValidUtf8()) {
+        for (KeyValue entry : kv.scan(prefix)) {
+            String key = entry.getKey().toStringUtf8();
+            int nameEnd = LockKeys.claimStart(key, entry.getLease()) - 1;
+            if (nameEnd > 0 && entry.getKey().isValidUtf8()) {
                 queues.computeIfAbsent(key.substring(0, nameEnd), name -> new ArrayList<>())
-                        .add(OwnerLabel.parse(kv));
+                        .add(OwnerLabel.parse(entry));
             }
         }
-        List<LockInfo> locks = new ArrayList<>();
+        List<LockInfo> found = new ArrayList<>();
         queues.forEach((name, queue) -> {
             // A prefix that reaches into the lease ID shows only a part of the queue.
             if (name.length() + 1 < prefix.length()) return;
             queue.sort(Comparator.comparingLong(LockInfo.Claim::fencingToken));
-            locks.add(new LockInfo(name, queue.getFirst(), queue.subList(1, queue.size())));
+            found.add(new LockInfo(name, queue.getFirst(), queue.subList(1, queue.size())));
         });
-        return List.copyOf(locks);
+        return List.copyOf(found);
     }
 
     /**
@@ -90,7 +90,7 @@ public final class LockClient {
      * @throws OutcomeUnknownException if the lock may be taken for its lifetime, without a holder
      */
     public Optional<FixedLock> tryLockFor(String name, Duration lifetime) {
-        return leaseLocks.tryLockFor(name, lifetime);
+        return locks.tryLockFor(name, lifetime);
     }
 
     /**
@@ -115,7 +115,7 @@ public final class LockClient {
      *     meanwhile
      */
     public LockResponse lock(ByteString name, long leaseId) {
-        return leaseLocks.lock(name, leaseId);
+        return locks.lock(name, leaseId);
     }
 
     /**
@@ -128,6 +128,6 @@ public final class LockClient {
      *     trying until it is closed
      */
     public UnlockResponse unlock(ByteString key) {
-        return UnlockResponse.newBuilder().setHeader(leaseLocks.release(key, 0)).build();
+        return UnlockResponse.newBuilder().setHeader(locks.release(key, 0)).build();
     }
 }

@@ -29,7 +29,7 @@ public final class Sessions {
             new AtomicReference<>();
 
     /**
-     * Opens no session yet.
+     * Creates the session factory of a client.
      *
      * @param onLoss receives each loss, with the purpose of the session. It must not block
      */

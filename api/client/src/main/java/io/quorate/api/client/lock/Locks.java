@@ -30,7 +30,6 @@ public final class Locks {
     /** Null until the first lock, because the default owner needs a lookup. */
     private volatile @Nullable OwnerLabel ownerLabel;
 
-    /** Holds no lock yet. */
     public Locks(
             RpcClient rpc,
             LockTable table,

@@ -24,7 +24,7 @@ final class Transitions {
     private List<Runnable> effects = new ArrayList<>();
 
     /**
-     * Runs nothing yet.
+     * Creates the event runner of a queue.
      *
      * @param advance runs after each event
      * @param abort takes what an event or {@code advance} has thrown

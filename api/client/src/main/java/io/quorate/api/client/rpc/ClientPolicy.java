@@ -1,16 +1,13 @@
 package io.quorate.api.client.rpc;
 
-import java.util.EnumSet;
-import java.util.Set;
-
 /** The rules in which Quorate's programs behave like etcd's, and not like the Java client. */
 public enum ClientPolicy {
     /** The Java client (ADR 54). */
-    APPLICATION(EnumSet.complementOf(EnumSet.of(Rule.REPORTS_MISSING_LEADER))),
+    APPLICATION,
     /** Waits on a member that has no leader, like etcd's Go client. */
-    TOOL(EnumSet.noneOf(Rule.class)),
+    TOOL,
     /** Fails a watch on a member that has no leader, like {@code etcdctl watch}. */
-    TOOL_REQUIRING_LEADER(EnumSet.of(Rule.REQUIRES_LEADER, Rule.REPORTS_MISSING_LEADER));
+    TOOL_REQUIRING_LEADER;
 
     /** A behavior that etcd's Go client lacks by default. */
     public enum Rule {
@@ -31,14 +28,12 @@ public enum ClientPolicy {
         GUARDS_LOCKS
     }
 
-    @SuppressWarnings("ImmutableEnumChecker") // Never changed.
-    private final Set<Rule> rules;
-
-    ClientPolicy(Set<Rule> rules) {
-        this.rules = rules;
-    }
-
     boolean has(Rule rule) {
-        return rules.contains(rule);
+        return switch (this) {
+            case APPLICATION -> rule != Rule.REPORTS_MISSING_LEADER;
+            case TOOL -> false;
+            case TOOL_REQUIRING_LEADER ->
+                    rule == Rule.REQUIRES_LEADER || rule == Rule.REPORTS_MISSING_LEADER;
+        };
     }
 }

@@ -157,9 +157,11 @@ final class ConsoleOutageIT extends ConsoleFixture {
     @Test
     void fullDiskIsShownUntilThereIsSpace() {
         Path disk = members.newDirectory("small");
-        assumeTrue(
-                Exec.run("mount", "-t", "tmpfs", "-o", "size=512m", "tmpfs", disk).exitCode() == 0,
-                "mounting is not permitted");
+        Exec.Result mount = Exec.run("mount", "-t", "tmpfs", "-o", "size=512m", "tmpfs", disk);
+        if (Boolean.getBoolean("storage.requireMount")) {
+            assertEquals(0, mount.exitCode(), mount::stderr);
+        }
+        assumeTrue(mount.exitCode() == 0, "mounting is not permitted");
         try {
             Member member = members.createIn(disk, "m", Binaries.quorate());
             member.start();

@@ -1,8 +1,8 @@
 package io.quorate.engine.node.runtime;
 
 /**
- * The limits on the way from a proposal to its application. They are no settings. The simulator
- * draws small ones, so that its few writes reach them.
+ * The limits on the way from a proposal to its application. They are not configurable. The
+ * simulator draws small ones, so that its few writes reach them.
  *
  * @param maxBatchBytes the payload of one batch of proposals, which always takes at least one
  * @param maxMessageBytes the entries of one append message, which always takes at least one

@@ -24,15 +24,14 @@ import java.util.Optional;
 import java.util.function.Supplier;
 
 /** Takes locks and leaderships on leases that belong to no session. Thread-safe. */
-public final class CallerLeaseLocks {
+public final class SessionlessLocks {
     /** The TTL that etcd's Lock service uses. */
     private static final long DEFAULT_TTL_SECONDS = 60;
 
     private final Locks locks;
     private final LeaseRenewer renewer;
 
-    /** Has no state of its own. */
-    public CallerLeaseLocks(Locks locks, LeaseRenewer renewer) {
+    public SessionlessLocks(Locks locks, LeaseRenewer renewer) {
         this.locks = locks;
         this.renewer = renewer;
     }
